@@ -94,7 +94,7 @@ func (q *Quorum) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if q.server, err = instance.Over(ctx, whole.Of(db), instance.Options{
+	if q.server, err = instance.Over(ctx, db.Internal().(*whole.Backend), instance.Options{
 		Prefix: q.o.Prefix, ID: q.o.Server.ID,
 		Configure: q.o.serverConfig,
 	}); err != nil {

@@ -1,9 +1,9 @@
 package api
 
 import (
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // State is the answer to /v1/state.
@@ -112,25 +112,25 @@ type Rules struct {
 // Sessions is the answer to /v1/sessions.
 type Sessions struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Sessions
+	*apitypes.Sessions
 }
 
 // Watches is the answer to /v1/watches.
 type Watches struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Watches
+	*apitypes.Watches
 }
 
 // Others is the answer to /v1/others.
 type Others struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Others
+	*apitypes.Others
 }
 
 // Traffic is the answer to /v1/traffic.
 type Traffic struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Traffic
+	*apitypes.Traffic
 }
 
 // Events is the answer to …/events where no stream is asked for.
@@ -152,19 +152,19 @@ type Missed struct {
 // History is the answer to /v1/history.
 type History struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.History
+	*apitypes.History
 }
 
 // Difference is the answer to /v1/diff.
 type Difference struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Difference
+	*apitypes.Difference
 }
 
 // Incident is the answer to …/incident.
 type Incident struct {
 	State hbasemodel.State `json:"state"`
-	*monitor.Incident
+	*apitypes.Incident
 }
 
 // Tree is the answer to /v1/tree.

@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
 )
@@ -20,10 +19,10 @@ type sized struct {
 	members int
 }
 
-func (sized) AddTraffic(*sourceapi.Traffic) {}
+func (sized) AddTraffic(*hbasemodel.Traffic) {}
 
-func (s sized) Membership() *memberstatus.Membership {
-	return &memberstatus.Membership{Members: make([]memberstatus.Member, s.members)}
+func (s sized) Membership() *membership.Membership {
+	return &membership.Membership{Members: make([]membership.Member, s.members)}
 }
 
 func (sized) MemberName(string) string { return "" }

@@ -5,14 +5,14 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // The tags group the operations in the description.
@@ -67,20 +67,30 @@ func marshal(w io.Writer, v any) error {
 	return err
 }
 
-// ofLookout lists the types of other packages that only a lookout produces.
-var ofLookout = []reflect.Type{
-	reflect.TypeFor[hbasemodel.State](), reflect.TypeFor[doctor.Verdict](), reflect.TypeFor[doctor.Ended](),
+// schemaNames has the published names of the schemas that are not named after their types. Generated clients use them.
+var schemaNames = map[reflect.Type]string{
+	reflect.TypeFor[hbasemodel.State]():        "LookoutState",
+	reflect.TypeFor[doctor.Verdict]():          "LookoutVerdict",
+	reflect.TypeFor[doctor.Ended]():            "LookoutEnded",
+	reflect.TypeFor[apitypes.Change]():         "LookoutChange",
+	reflect.TypeFor[apitypes.Field]():          "LookoutField",
+	reflect.TypeFor[apitypes.Members]():        "LookoutMembers",
+	reflect.TypeFor[apitypes.Other]():          "LookoutOther",
+	reflect.TypeFor[apitypes.DescribedEvent](): "Happening",
+	reflect.TypeFor[apitypes.Outage]():         "Episode",
 }
 
-// schemaName names the schema of a type. Those of lookout and catalog are named after
-// these: hbasemodel has some of the same names.
+// schemaName names the schema of a type. Those of monitor and catalog get a prefix, because hbasemodel has some of the
+// same names.
 func schemaName(t reflect.Type, hint string) string {
 	name := huma.DefaultSchemaNamer(t, hint)
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	switch {
-	case strings.HasSuffix(t.PkgPath(), "/monitor"), slices.Contains(ofLookout, t):
+	case schemaNames[t] != "":
+		return schemaNames[t]
+	case strings.HasSuffix(t.PkgPath(), "/monitor"):
 		return "Lookout" + name
 	case strings.HasSuffix(t.PkgPath(), "/catalog"):
 		return "Catalog" + name

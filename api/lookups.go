@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -19,15 +20,15 @@ import (
 type Located struct {
 	State hbasemodel.State `json:"state"`
 	// Region is where the row is, as far as hbase:meta and the quorum know.
-	Region regions.Place `json:"region"`
+	Region apitypes.Place `json:"region"`
 }
 
 // Regions is the answer to …/tables/{table}/regions.
 type Regions struct {
 	State hbasemodel.State `json:"state"`
 	// Next is to be asked for as from, nil where there are no more.
-	Next *payload.Bytes  `json:"next,omitempty" doc:"ask for the next page with from=this; missing on the last"`
-	Rows []regions.Place `json:"rows" doc:"in the order of their rows"`
+	Next *payload.Bytes   `json:"next,omitempty" doc:"ask for the next page with from=this; missing on the last"`
+	Rows []apitypes.Place `json:"rows" doc:"in the order of their rows"`
 }
 
 // Schema is the answer to …/schema/{table}.

@@ -9,11 +9,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 // state registers the quorum's routes that are answered from memory.
@@ -25,7 +25,7 @@ func (s *service) state(api huma.API) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
 	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems",
-		func(context.Context, *struct{}) (*monitor.Members, error) {
+		func(context.Context, *struct{}) (*apitypes.Members, error) {
 			members := s.l.Members()
 			if members == nil {
 				return nil, huma.Error404NotFound("only a running hquorum knows its members, and only in the present")
@@ -122,7 +122,7 @@ func (s *service) questions(api asking) {
 		}
 		d, err := s.l.Difference(ctx, in.From)
 		if err == nil && in.Cluster != "" {
-			d.Rows = slices.DeleteFunc(d.Rows, func(h incident.Happening) bool { return h.Cluster != in.Cluster })
+			d.Rows = slices.DeleteFunc(d.Rows, func(h apitypes.DescribedEvent) bool { return h.Cluster != in.Cluster })
 		}
 		return &Difference{s.l.State(), d}, asked(err)
 	})

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
@@ -17,10 +18,10 @@ const maxStatusDepartures = 5
 
 // Status is the answer to /v1/status: the quorum and its clusters at a glance.
 type Status struct {
-	State    State            `json:"state"`
-	About    *About           `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
-	Members  *monitor.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
-	Clusters []ClusterStatus  `json:"clusters" doc:"without jobs, if there is an HBase"`
+	State    State             `json:"state"`
+	About    *About            `json:"about,omitempty" doc:"missing while the quorum is unreachable"`
+	Members  *apitypes.Members `json:"members,omitempty" doc:"missing for a ZooKeeper, and in the past"`
+	Clusters []ClusterStatus   `json:"clusters" doc:"without jobs, if there is an HBase"`
 
 	AbsentMembers []string `json:"absentMembers,omitempty" doc:"on an external etcd: down, and no longer listed"`
 }
@@ -29,7 +30,7 @@ type Status struct {
 type ClusterStatus struct {
 	Cluster   *hbasemodel.Cluster        `json:"cluster"`
 	Verdict   doctor.Verdict             `json:"verdict" doc:"whether the cluster is healthy, and what is missing"`
-	Losses    []*incident.Loss           `json:"losses" doc:"the last five groups of servers that left together, the latest first"` //nolint:lll // a tag
+	Losses    []*apitypes.Loss           `json:"losses" doc:"the last five groups of servers that left together, the latest first"` //nolint:lll // a tag
 	Left      int                        `json:"left" doc:"how many departures are known"`
 	Active    *hbasemodel.Master         `json:"active,omitempty" doc:"missing if no master is active"`
 	Backups   []*hbasemodel.Master       `json:"backups"`

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
 	front "github.com/hquorum/hquorum/lookout"
@@ -260,7 +261,7 @@ func TestNotTold(t *testing.T) {
 	q.Conceal(errSilent)
 	h := Handler((*front.Lookout)(watched(t, q)), Options{})
 	for _, target := range []string{"/v1/sessions", "/v1/watches", "/v1/traffic"} {
-		if a := read[monitor.Telling](t, h, target); a.Told || !strings.Contains(a.Reason, "whitelist") {
+		if a := read[apitypes.Completeness](t, h, target); a.Told || !strings.Contains(a.Reason, "whitelist") {
 			t.Errorf("%s: %+v", target, a)
 		}
 	}

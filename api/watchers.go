@@ -28,14 +28,14 @@ type watchers struct {
 }
 
 func (s *service) watchers(ctx context.Context, in *someWatchers) (*watchers, error) {
-	f := sourceapi.WatchFilter{Path: in.Path}
+	f := hbasemodel.WatchFilter{Path: in.Path}
 	if in.Session != "" {
 		f.Sessions = make([]hbasemodel.SessionID, 1)
 		if f.Sessions[0].UnmarshalText([]byte(in.Session)) != nil {
 			return nil, huma.Error422UnprocessableEntity("session must be an ID such as 0x100000a5")
 		}
 	}
-	var last sourceapi.Watch // of the previous page; after= has its session, followed by its path
+	var last hbasemodel.Watch // of the previous page; after= has its session, followed by its path
 	if in.After != "" {
 		id, path, _ := strings.Cut(in.After, "/")
 		if last.Path = "/" + path; last.Session.UnmarshalText([]byte(id)) != nil {

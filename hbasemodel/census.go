@@ -1,10 +1,6 @@
 package hbasemodel
 
-import (
-	"time"
-
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
-)
+import "time"
 
 // Census is the result of reading all of hbase:meta, and asking the region servers whether they have those regions. It
 // covers hbase:meta and the enabled tables, without split parents and secondary replicas.
@@ -17,7 +13,7 @@ type Census struct {
 	// Servers counts the open regions by their server's full name. It omits servers without regions.
 	Servers map[string]int `json:"servers,omitempty"`
 	// Unavailable lists the regions that were not served in two readings in a row, the oldest first.
-	Unavailable symptom.RegionGroups `json:"unavailable,omitempty"`
+	Unavailable RegionGroups `json:"unavailable,omitempty"`
 	// Unconfirmed says why more regions may be unavailable. It is empty if there is no such doubt.
 	Unconfirmed string `json:"unconfirmed,omitempty"`
 }

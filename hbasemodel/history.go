@@ -169,3 +169,15 @@ func (h *history) restarted(s payload.ServerName, alive int) (before payload.Ser
 	}
 	return before, ok
 }
+
+// ChangeKind says what a transaction did to a znode.
+type ChangeKind string
+
+// The kinds of changes.
+const (
+	ZnodeCreated ChangeKind = "created"
+	ZnodeDeleted ChangeKind = "deleted"
+	// DataSet means that the data was written, though it may be the same as before.
+	DataSet ChangeKind = "data"
+	ACLSet  ChangeKind = "acl"
+)

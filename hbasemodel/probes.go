@@ -7,7 +7,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // Probes are the results of calling the servers of a cluster. They reveal problems that znodes do not show.
@@ -15,21 +14,21 @@ type Probes struct {
 	// Master is nil until the active master has answered.
 	Master *MasterProbe `json:"master,omitempty"`
 	// Failures lists the live servers whose last call failed, sorted by server.
-	Failures []symptom.ProbeFailure `json:"failures,omitempty"`
+	Failures []ProbeFailure `json:"failures,omitempty"`
 	// Answered is a time since which every live server has answered a call. It is zero if one has not.
 	Answered time.Time `json:"answered,omitzero"`
 	// Strays are regions that hbase:meta records on a dead server which the master does not recover.
-	Strays []symptom.Region `json:"strays,omitempty"`
+	Strays []ProbedRegion `json:"strays,omitempty"`
 	// Unread says why the regions in hbase:meta have not been checked.
 	Unread string `json:"unread,omitempty"`
 	// Census is nil until hquorum has tried to read hbase:meta.
 	Census *Census `json:"census,omitempty"`
 	// Hung lists the servers on which writes hang, sorted by server. HungUnknown says why that is not known.
-	Hung        []symptom.HungWrites `json:"hung,omitempty"`
-	HungUnknown string               `json:"hungUnknown,omitempty"`
+	Hung        []HungWrites `json:"hung,omitempty"`
+	HungUnknown string       `json:"hungUnknown,omitempty"`
 	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
-	Faults        []symptom.Fault `json:"faults,omitempty"`
-	FaultsOmitted string          `json:"faultsOmitted,omitempty"`
+	Faults        []ServerFault `json:"faults,omitempty"`
+	FaultsOmitted string        `json:"faultsOmitted,omitempty"`
 	// LeftAlone has the tables that the checks do not read, each with the reason.
 	LeftAlone map[string]string `json:"leftAlone,omitempty"`
 	// Requests has the requests a second that each region server has reported to the master, by its full name.
@@ -87,7 +86,7 @@ type MasterProbe struct {
 	// MaintenanceMode means that the master was started with hbase.master.maintenance_mode.
 	MaintenanceMode bool `json:"maintenanceMode,omitempty"`
 	// Transitions are the regions in transition, the oldest first.
-	Transitions []symptom.Region `json:"transitions,omitempty"`
+	Transitions []ProbedRegion `json:"transitions,omitempty"`
 	// Unlisted are region servers with a znode that the master does not count as live. Ghosts are those that it counts
 	// although they have no znode.
 	Unlisted []payload.ServerName `json:"unlisted,omitempty"`

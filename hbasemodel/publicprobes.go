@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // withoutNames returns the servers, states and counts of p, which may be nil, but no table, region, file or step. It
@@ -40,14 +39,14 @@ func (p *Probes) withoutNames() *Probes {
 			Unconfirmed: textfmt.Withhold(c.Unconfirmed),
 		}
 		for _, g := range c.Unavailable {
-			shown.Census.Unavailable = append(shown.Census.Unavailable, symptom.RegionGroup{
+			shown.Census.Unavailable = append(shown.Census.Unavailable, RegionGroup{
 				Table: names.of(g.Table), Fault: g.Fault, Count: g.Count, Names: []string{hiddenName},
 				Server: g.Server, Since: g.Since, Abandoned: g.Abandoned,
 			})
 		}
 	}
 	for _, f := range p.Faults {
-		shown.Faults = append(shown.Faults, symptom.Fault{
+		shown.Faults = append(shown.Faults, ServerFault{
 			Server: f.Server, Kind: f.Kind, Table: names.of(f.Table), Region: names.of(f.Region),
 			Exception: names.of(f.Exception), Since: f.Since,
 		})
@@ -68,9 +67,9 @@ func (a aliases) of(name string) string {
 	return a[name]
 }
 
-func (a aliases) regions(all []symptom.Region) (shown []symptom.Region) {
+func (a aliases) regions(all []ProbedRegion) (shown []ProbedRegion) {
 	for _, r := range all {
-		shown = append(shown, symptom.Region{
+		shown = append(shown, ProbedRegion{
 			Table: a.of(r.Table), Encoded: a.of(r.Encoded), State: r.State, Server: r.Server, Since: r.Since,
 		})
 	}

@@ -67,7 +67,7 @@ type Peer struct {
 }
 
 // NewPeer returns the row of a peer with that configuration.
-func NewPeer(id string, p znodes.Peer) *Peer {
+func NewPeer(id string, p payload.PeerConfig) *Peer {
 	row := &Peer{
 		ID: id, ClusterKey: p.ClusterKey, Endpoint: p.Endpoint,
 		Tables: texts(p.Tables), Namespaces: p.Namespaces,
@@ -81,7 +81,7 @@ func NewPeer(id string, p znodes.Peer) *Peer {
 }
 
 func (c *cluster) peer(n *node) *Peer {
-	row := NewPeer(n.name, as[znodes.Peer](n))
+	row := NewPeer(n.name, as[payload.PeerConfig](n))
 	row.HFileRefs, row.Origin = c.listings["replication/hfile-refs/"+n.name].children, n.origin
 	row.SyncState, row.NextSyncState = c.syncState(n.rel+"/sync-rep-state"), c.syncState(n.rel+"/new-sync-rep-state")
 	if old := as[znodes.PeerTables](c.nodes[n.rel+"/tableCFs"]).Text; old != "" && row.Tables == nil {
@@ -102,7 +102,7 @@ func (c *cluster) syncState(rel string) *payload.SyncState {
 	return &state
 }
 
-func texts(tables []znodes.TableFamilies) []string {
+func texts(tables []payload.TableFamilies) []string {
 	var all []string
 	for _, t := range tables {
 		text := t.Table.String()

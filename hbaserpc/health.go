@@ -98,7 +98,7 @@ func (m *Flag) Decode(b []byte) error {
 type ReplicationPeer struct {
 	ID     string
 	State  payload.PeerState
-	Config znodes.Peer
+	Config payload.PeerConfig
 }
 
 // ListReplicationPeersResponse is the response of MasterService.ListReplicationPeers, whose request may be Empty.

@@ -87,10 +87,10 @@ func (c *Cluster) startQuorum() {
 	c.t.Cleanup(c.running.Wait)
 	c.t.Cleanup(cancel)
 	var err error
-	c.server, err = zkserver.New(ctx, zkserver.Settings{
+	c.server, err = zkserver.New(ctx, zkserver.Config{
 		MaxClientCnxns: -1,
 		Noted:          func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
-	}.Config(), mem.New())
+	}, mem.New())
 	c.need(err)
 	c.t.Cleanup(func() {
 		cancel()

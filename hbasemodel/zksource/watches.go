@@ -9,32 +9,53 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Watches implements hbasemodel.Quorum from the four-letter word wchc of every
 // server, or wchp where that is not allowed. Both tell watches of data alone, not
 // those of children (DataTree.dumpWatches).
 func (s *Source) Watches(ctx context.Context) (*hbasemodel.Watches, error) {
+	answers, err := s.askWatches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}}
+	eachWatch(answers, t.add)
+	return t.watches(), nil
+}
+
+// ListWatches returns the watches that f selects. It has the same source and the same limits as Watches.
+func (s *Source) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+	list := hbasemodel.WatchList{DataOnly: true}
+	answers, err := s.askWatches(ctx)
+	if err != nil {
+		return list, err
+	}
+	for _, server := range s.o.Servers {
+		if !slices.ContainsFunc(answers, func(a said) bool { return a.server == server }) {
+			list.Missing = append(list.Missing, server)
+		}
+	}
+	eachWatch(answers, func(id hbasemodel.SessionID, path string) {
+		if cmp.Or(f.Path, path) == path && (len(f.Sessions) == 0 || slices.Contains(f.Sessions, id)) {
+			list.Rows = append(list.Rows, hbasemodel.Watch{Path: path, Session: id})
+		}
+	})
+	return list, nil
+}
+
+// askWatches returns the servers' answers to wchc, or else to wchp.
+func (s *Source) askWatches(ctx context.Context) ([]said, error) {
 	answers, err := s.ask(ctx, "wchc")
 	if errors.Is(err, hbasemodel.ErrNotTold) {
 		if byPath, other := s.ask(ctx, "wchp"); other == nil {
-			answers, err = byPath, nil
+			return byPath, nil
 		}
 	}
 	if err != nil {
 		return nil, advised(err)
 	}
-	t := tally{sessions: map[hbasemodel.SessionID]int{}, paths: map[string]int{}, trace: sourceapi.TraceOf(ctx)}
-	for _, server := range s.o.Servers {
-		if !slices.ContainsFunc(answers, func(a said) bool { return a.server == server }) {
-			t.trace.Miss(server)
-		}
-	}
-	for _, a := range answers {
-		t.add(a.text)
-	}
-	return t.watches(), nil
+	return answers, nil
 }
 
 // tally counts pairs of a session and a path.
@@ -42,32 +63,34 @@ type tally struct {
 	total    int
 	sessions map[hbasemodel.SessionID]int
 	paths    map[string]int
-	trace    *sourceapi.Trace
 }
 
-// add reads lines, each of them a session with its paths below it, or a path with
-// its sessions; what is below is behind a tab.
-func (t *tally) add(text string) {
-	above := ""
-	for line := range strings.Lines(text) {
-		line = strings.TrimRight(line, "\r\n")
-		below, ok := strings.CutPrefix(line, "\t")
-		if !ok {
-			above = line
-			continue
+func (t *tally) add(id hbasemodel.SessionID, path string) {
+	t.total++
+	t.sessions[id]++
+	t.paths[path]++
+}
+
+// eachWatch parses the answers. They list each session with its paths, or each path with its sessions. The inner
+// lines begin with a tab.
+func eachWatch(answers []said, found func(id hbasemodel.SessionID, path string)) {
+	for _, a := range answers {
+		above := ""
+		for line := range strings.Lines(a.text) {
+			line = strings.TrimRight(line, "\r\n")
+			below, ok := strings.CutPrefix(line, "\t")
+			if !ok {
+				above = line
+				continue
+			}
+			session, path := above, below
+			if strings.HasPrefix(above, "/") {
+				session, path = below, above
+			}
+			if id, ok := parseID(session); ok && strings.HasPrefix(path, "/") {
+				found(id, path)
+			}
 		}
-		session, path := above, below
-		if strings.HasPrefix(above, "/") {
-			session, path = below, above
-		}
-		id, ok := parseID(session)
-		if !ok || !strings.HasPrefix(path, "/") {
-			continue
-		}
-		t.trace.Add(id, path)
-		t.total++
-		t.sessions[id]++
-		t.paths[path]++
 	}
 }
 

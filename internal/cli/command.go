@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/monitor"
@@ -250,10 +251,10 @@ func ofQuorum[T any](ctx context.Context, j *job, path string, query url.Values,
 // whyUntold returns an error if a response of the API is empty because the quorum does not know the answer.
 func whyUntold(body []byte) error {
 	a := struct {
-		monitor.Telling
+		apitypes.Completeness
 		Keeping hbasemodel.Keeping `json:"keeping"`
 		Rows    []struct{}         `json:"rows"`
-	}{Telling: monitor.Telling{Told: true}}
+	}{Completeness: apitypes.Completeness{Told: true}}
 	_ = json.Unmarshal(body, &a) // each response has only some of these fields
 	switch {
 	case !a.Told:

@@ -146,7 +146,7 @@ expires if it stays silent, and its longest recent silence. A ZooKeeper shows le
 			query.Set("role", role)
 		}
 		return ofQuorum(ctx, j, "/sessions", query, func(p *page, s *api.Sessions) {
-			p.missing(s.Telling)
+			p.missing(s.Completeness)
 			showSessions(p, s.Rows)
 			j.noteOwn("session")
 		})
@@ -171,7 +171,7 @@ also by a recursive watch above it. With --session, it lists the paths that a se
 			return ofQuorum(ctx, j, "/watchers", url.Values{"path": args, "session": {session}}, showWatchers)
 		}
 		return ofQuorum(ctx, j, "/watches", nil, func(p *page, w *api.Watches) {
-			p.missing(w.Telling)
+			p.missing(w.Completeness)
 			showWatches(p, &w.Watches.Watches)
 			j.noteOwn("watches")
 		})

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/backend"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/server"
 )
@@ -85,7 +85,7 @@ func resumeDetection(ctx context.Context, m *backend.Manager, args []string) (an
 	}, err
 }
 
-func pausedClusters(mistakes []sourceapi.Mistake) []string {
+func pausedClusters(mistakes []hbasemodel.Mistake) []string {
 	clusters := []string{}
 	for _, m := range mistakes {
 		clusters = append(clusters, m.Cluster)

@@ -133,7 +133,7 @@ func (j *job) event(raw []byte) error {
 
 // describe returns the text and the colour of an event.
 func describe(e *hbasemodel.Event) (text string, look hue) {
-	h := incident.NewHappening(*e)
+	h := incident.Describe(*e)
 	parts := []string{h.Who(), h.Change, h.Why()}
 	if h.Replaces() && e.Kind != hbasemodel.RegionServerRestarted {
 		parts[1] = h.Detail()

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
@@ -73,7 +73,7 @@ const historyPollInterval = 3 * time.Second
 func (j *job) followHistory(ctx context.Context, query url.Values) error {
 	for last := int64(0); ctx.Err() == nil; _ = timeouts.Sleep(ctx, historyPollInterval) {
 		var h struct {
-			monitor.Telling
+			apitypes.Completeness
 			Rows []json.RawMessage `json:"rows"`
 		}
 		if err := ask(ctx, j, "/history", query, &h); err != nil {
@@ -84,7 +84,7 @@ func (j *job) followHistory(ctx context.Context, query url.Values) error {
 		}
 		printed := last
 		for _, raw := range h.Rows {
-			c, err := decode[monitor.Change](j.apiClient, raw)
+			c, err := decode[apitypes.Change](j.apiClient, raw)
 			if err != nil {
 				return err
 			}
@@ -133,7 +133,7 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 		defer j.reading()()
 		query := url.Values{"from": {then}, "cluster": {j.cluster}}
 		return ofQuorum(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
-			p.missing(d.Telling)
+			p.missing(d.Completeness)
 			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT")
 			for _, h := range d.Rows {
 				text, look := describe(&h.Event)
@@ -152,11 +152,11 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 }
 
 func showHistory(p *page, h *api.History) {
-	p.missing(h.Telling)
+	p.missing(h.Completeness)
 	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}
-		if c.Kind == sourceapi.ZnodeDeleted {
+		if c.Kind == hbasemodel.ZnodeDeleted {
 			kind.hue = red
 		}
 		t.row(p.clock(c.Time), kind, c.Path, c.By(), c.Meaning())

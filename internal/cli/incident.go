@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/monitor/report"
 )
@@ -86,7 +86,7 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 	return cmd
 }
 
-var toneHues = map[incident.Tone]hue{incident.Bad: red, incident.Good: green}
+var toneHues = map[apitypes.Tone]hue{apitypes.Bad: red, apitypes.Good: green}
 
 func showIncident(p *page, r *report.Report) {
 	if r.Overview != "" {
@@ -129,7 +129,7 @@ func showIncident(p *page, r *report.Report) {
 	}
 }
 
-func showEntry(p *page, label string, e incident.Entry) {
+func showEntry(p *page, label string, e apitypes.Entry) {
 	look := toneHues[e.Tone]
 	if e.Severity != "" {
 		look = severity(e.Severity).hue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
@@ -30,6 +31,11 @@ func (l *loading) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	ctx, faults := hosts.Observe(ctx)
 	l.faults.Store(&faults)
 	return l.Quorum.Follow(ctx, countingSink{sink, &l.znodes})
+}
+
+// ListWatches implements sourceapi.WatchLister.
+func (l *loading) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+	return sourceapi.ListWatches(ctx, l.Quorum, f)
 }
 
 // showProgress reports on a long load until end is called.

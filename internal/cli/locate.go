@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/locate"
 )
 
@@ -70,7 +70,7 @@ func locateRow(ctx context.Context, j *job, table, row string) error {
 }
 
 // unserved is a verdict if one of the places is not served.
-func unserved(places ...regions.Place) error {
+func unserved(places ...apitypes.Place) error {
 	for _, at := range places {
 		if at.Problem != "" {
 			return Unserved
@@ -103,7 +103,7 @@ func locateAll(ctx context.Context, j *job, table string) error {
 	return unserved(all.Rows...)
 }
 
-func showPlace(p *page, at *regions.Place) {
+func showPlace(p *page, at *apitypes.Place) {
 	field := func(name string, c cell) {
 		c.text = Clean(c.text)
 		p.field(8, name, p.paint(c))
@@ -124,7 +124,7 @@ func showPlace(p *page, at *regions.Place) {
 func showPlaces(p *page, v *api.Regions) {
 	t := newTable("START", "END", "SERVER", "STATUS", "STATE", "ENCODED")
 	bad := 0
-	names := newServerNames(v.Rows, func(at regions.Place) payload.ServerName { return at.Server })
+	names := newServerNames(v.Rows, func(at apitypes.Place) payload.ServerName { return at.Server })
 	for i := range v.Rows {
 		at := &v.Rows[i]
 		if at.Problem != "" {
@@ -183,7 +183,7 @@ func serverText(s payload.ServerName) string {
 	return s.String()
 }
 
-func livenessCell(at *regions.Place, p *page) cell {
+func livenessCell(at *apitypes.Place, p *page) cell {
 	switch {
 	case at.Server.Host == "":
 		return cell{}
@@ -216,7 +216,7 @@ func stateCell(state string) cell {
 	return cell{text: state}
 }
 
-func sourceText(p *page, at *regions.Place) string {
+func sourceText(p *page, at *apitypes.Place) string {
 	if at.Source.Host == "" {
 		return "the quorum"
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/version"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	front "github.com/hquorum/hquorum/lookout"
@@ -77,10 +77,10 @@ func newScene(t *testing.T, name string) *stage {
 	}
 	s := newStage(t, nil)
 	s.step(`settings {version: "` + version.Number + `", servers: ["zk1:2181"]}`)
-	s.census.change(func(all *memberstatus.Membership) {
+	s.census.change(func(all *membership.Membership) {
 		for i := range all.Members {
 			m := &all.Members[i]
-			m.Role, m.Version, m.Since = memberstatus.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)
+			m.Role, m.Version, m.Since = membership.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)
 			m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -44,7 +44,7 @@ func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
 		}
 		groups[at] = append(groups[at], j.zk[i])
 	}
-	return doctor.ExamineMembers(&memberstatus.Membership{Apart: groups}, time.Now())
+	return doctor.ExamineMembers(&membership.Membership{Apart: groups}, time.Now())
 }
 
 // apart reports whether two sessions are known to be with different quorums. After a sync, no server of a quorum is

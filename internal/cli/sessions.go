@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/monitor"
@@ -43,7 +44,7 @@ func showSessions(p *page, rows []*hbasemodel.Session) {
 }
 
 // missing names the members whose part of an answer is missing.
-func (p *page) missing(t monitor.Telling) {
+func (p *page) missing(t apitypes.Completeness) {
 	if len(t.Missing) > 0 {
 		p.note("No answer from %s: details about the clients there are missing.", strings.Join(t.Missing, " and "))
 	}
@@ -87,7 +88,7 @@ func showWatches(p *page, w *hbasemodel.Watches) {
 }
 
 func showWatchers(p *page, w *monitor.Watchers) {
-	p.missing(w.Telling)
+	p.missing(w.Completeness)
 	t := newTable("ZNODE", "SESSION", "KIND")
 	for _, r := range w.Rows {
 		t.row(r.Path, r.Session, strings.Join(r.Kinds, ", "))

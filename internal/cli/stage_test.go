@@ -21,6 +21,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
@@ -60,13 +61,13 @@ type process struct {
 // census is a monitor.Census whose members have no clients.
 type census struct {
 	mu sync.Mutex
-	m  memberstatus.Membership
+	m  membership.Membership
 
-	events []memberstatus.MemberEvent
+	events []membership.MemberEvent
 }
 
 // change edits the members between two examinations.
-func (c *census) change(edit func(*memberstatus.Membership)) {
+func (c *census) change(edit func(*membership.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
@@ -76,19 +77,19 @@ func (c *census) change(edit func(*memberstatus.Membership)) {
 	}
 }
 
-func (c *census) Membership() *memberstatus.Membership {
+func (c *census) Membership() *membership.Membership {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return &c.m
 }
 
-func (c *census) Events() []memberstatus.MemberEvent                        { return c.events }
+func (c *census) Events() []membership.MemberEvent                          { return c.events }
 func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
-func (*census) AddTraffic(*sourceapi.Traffic)                               {}
+func (*census) AddTraffic(*hbasemodel.Traffic)                              {}
 func (*census) MemberName(string) string                                    { return "" }
 
-func (*census) Watchers(context.Context, sourceapi.WatchFilter) ([]sourceapi.Watch, []string) {
+func (*census) Watchers(context.Context, hbasemodel.WatchFilter) ([]hbasemodel.Watch, []string) {
 	return nil, nil
 }
 
@@ -354,7 +355,7 @@ func (s *stage) changeFacts(verb, text string) bool {
 	case "answers":
 		s.answers = text
 	case "traffic":
-		var traffic sourceapi.Traffic
+		var traffic hbasemodel.Traffic
 		s.fill(&traffic, text)
 		s.SetTraffic(traffic)
 	case "settings":
@@ -363,20 +364,20 @@ func (s *stage) changeFacts(verb, text string) bool {
 		s.fill(&about, text)
 		s.SetAbout(about)
 	case "members":
-		m := memberstatus.Membership{Survives: 1}
+		m := membership.Membership{Survives: 1}
 		for _, name := range []string{"zk1", "zk2", "zk3"} {
-			m.Members = append(m.Members, memberstatus.Member{
+			m.Members = append(m.Members, membership.Member{
 				Name: name, Up: true, Version: "1", Settings: map[string]string{"guard": "true"},
 			})
 		}
 		s.fill(&m, text)
-		s.census.change(func(old *memberstatus.Membership) { *old = m })
+		s.census.change(func(old *membership.Membership) { *old = m })
 	case "zk2", "zk3":
-		s.census.change(func(m *memberstatus.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
+		s.census.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
 	case "story":
 		s.fill(&s.census.events, text)
 	case "quorums":
-		s.census.change(func(m *memberstatus.Membership) { s.fill(&m.Apart, text) })
+		s.census.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
 	case "away":
 		s.Go(errors.New(text))
 	case "back":

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/report"
@@ -172,9 +172,9 @@ func (g *gate) missingIn(c *api.ClusterStatus, fresh time.Duration) (all []strin
 
 // downMembers returns the members that are down, also those of an external etcd. One that has stepped aside still
 // votes, and may stay aside for ever.
-func downMembers(m *memberstatus.Membership) (names []string) {
+func downMembers(m *membership.Membership) (names []string) {
 	for _, member := range m.Members {
-		if !member.Aside && (!member.Up || member.Problem != "") || member.Role == memberstatus.MemberLearner {
+		if !member.Aside && (!member.Up || member.Problem != "") || member.Role == membership.MemberLearner {
 			names = append(names, member.Name)
 		}
 	}
@@ -187,7 +187,7 @@ func downMembers(m *memberstatus.Membership) (names []string) {
 }
 
 // clockLead returns how much younger the evidence may seem, because another member has gathered it.
-func clockLead(members []memberstatus.Member) (lead time.Duration) {
+func clockLead(members []membership.Member) (lead time.Duration) {
 	for _, m := range members {
 		lead = max(lead, time.Duration(m.ClockAheadMs)*time.Millisecond)
 	}

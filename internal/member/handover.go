@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/transport"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 const (
@@ -39,7 +39,7 @@ func (s *Server) resignWhenUnfit(ctx context.Context) {
 		case <-time.After(lookInterval):
 			switch disk := m.disk.State(); {
 			case !s.Etcd.Leads():
-			case m.Greeting().Condition().Has(memberstatus.DatabaseLocked) && s.handOver(ctx, s.works):
+			case m.Greeting().Condition().Has(membership.DatabaseLocked) && s.handOver(ctx, s.works):
 				m.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
 			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
 				m.Log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
@@ -107,7 +107,7 @@ func (s *Server) works(ctx context.Context, other bootstrap.Member) error {
 		switch g, err := s.member.peers.Reach(ctx, self.Quorum, other); {
 		case err != nil:
 			return err
-		case !g.Serves || g.Condition().Has(memberstatus.Waits):
+		case !g.Serves || g.Condition().Has(membership.Waits):
 			return errors.New("it has no leader, or waits for its disk or its database")
 		case !g.Lags(self):
 			return s.member.peers.ReadDatabase(ctx, other)

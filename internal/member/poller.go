@@ -10,9 +10,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 const refuses = "refuses connections"
@@ -38,7 +38,7 @@ type Poller struct {
 	// Quorum is nil if no embedded etcd lists the members. There is then nobody to greet.
 	Quorum PolledQuorum
 	// External describes an external etcd, as its client last found it. It may be nil.
-	External func() memberstatus.Membership
+	External func() membership.Membership
 	Log      zerolog.Logger
 
 	distance atomic.Int64          // see Distance

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/memberstatus"
 )
@@ -47,7 +48,7 @@ func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 }
 
 // Judge returns the member's condition, given its last report or nil.
-func (m PeerState) Judge(r *memberstatus.Report) memberstatus.Condition {
+func (m PeerState) Judge(r *memberstatus.Report) membership.Condition {
 	g := cmp.Or(m.Greeting, &bootstrap.Greeting{})
 	return memberstatus.Evaluate(memberstatus.Evidence{Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r})
 }

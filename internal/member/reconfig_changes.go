@@ -15,12 +15,12 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/member/transport"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -82,7 +82,7 @@ func checkRemains(leaving bootstrap.Member, all []PeerState) error {
 	for _, m := range all {
 		if !m.Learner && m.ID != leaving.ID {
 			voters++
-			if state := m.Judge(nil).State; state != memberstatus.Down && state != memberstatus.Hung {
+			if state := m.Judge(nil).State; state != membership.Down && state != membership.Hung {
 				answering++
 			}
 		}

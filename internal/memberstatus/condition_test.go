@@ -3,55 +3,57 @@ package memberstatus
 import (
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func TestJudge(t *testing.T) {
-	const ms, s, unheard = time.Millisecond, time.Second, Unheard | Quiet
-	says := func(c Causes) Evidence { return Evidence{Report: &Report{Causes: c}} }
-	said := func(c Causes, age time.Duration) Evidence {
+	const ms, s, unheard = time.Millisecond, time.Second, membership.Unheard | membership.MissedRound
+	says := func(c membership.Causes) Evidence { return Evidence{Report: &Report{Causes: c}} }
+	said := func(c membership.Causes, age time.Duration) Evidence {
 		return Evidence{Report: &Report{Causes: c, Age: age, Missed: true}}
 	}
 	waits := func(flush, locked time.Duration, e Evidence) Evidence {
 		e.Flush, e.Locked = flush, locked
 		return e
 	}
-	well, lock := says(0), Waits|DatabaseLocked
+	well, lock := says(0), membership.Waits|membership.DatabaseLocked
 	for name, c := range map[string]struct {
 		Evidence
-		state  State
-		causes Causes
+		state  membership.State
+		causes membership.Causes
 	}{
-		"sound":           {waits(ms, 0, well), Serving, 0},
-		"missing":         {Evidence{Missing: true, Report: &Report{Causes: Aside}}, Down, 0},
-		"only a greeting": {Evidence{}, Away, unheard},
-		"too old":         {Evidence{Report: &Report{Release: "1.2.0"}}, Away, TooOld},
+		"sound":           {waits(ms, 0, well), membership.Serving, 0},
+		"missing":         {Evidence{Missing: true, Report: &Report{Causes: membership.Aside}}, membership.Down, 0},
+		"only a greeting": {Evidence{}, membership.Away, unheard},
+		"too old":         {Evidence{Report: &Report{Release: "1.2.0"}}, membership.Away, membership.TooOld},
 
-		"suspended":              {says(Suspended | Unready), Away, Suspended | Unready},
-		"unproven":               {says(Unproven), Away, Unproven},
-		"aside":                  {says(Aside), Slow, Aside},
-		"aside, and suspended":   {says(Aside | Suspended), Slow, Aside | Suspended},
-		"full":                   {says(Full | NoLease | Unready), Serving, Full | NoLease | Unready},
-		"aside, and full":        {says(Aside | NoLease), Serving, Aside | NoLease},
-		"no port and a bad disk": {says(NoPort | BadDisk), Serving, NoPort | BadDisk},
+		"suspended":              {says(membership.Suspended | membership.Unready), membership.Away, membership.Suspended | membership.Unready},
+		"unproven":               {says(membership.Unproven), membership.Away, membership.Unproven},
+		"aside":                  {says(membership.Aside), membership.Slow, membership.Aside},
+		"aside, and suspended":   {says(membership.Aside | membership.Suspended), membership.Slow, membership.Aside | membership.Suspended},
+		"full":                   {says(membership.Full | membership.NoLease | membership.Unready), membership.Serving, membership.Full | membership.NoLease | membership.Unready},
+		"aside, and full":        {says(membership.Aside | membership.NoLease), membership.Serving, membership.Aside | membership.NoLease},
+		"no port and a bad disk": {says(membership.NoPort | membership.BadDisk), membership.Serving, membership.NoPort | membership.BadDisk},
 
-		"a missed round":              {said(Full|NoPort, 8*s), Serving, Quiet},
-		"a missed round, while aside": {said(Aside|Unready, 8*s), Slow, Aside | Quiet},
-		"an old report":               {said(0, 9*s), Away, Stale | Quiet},
-		"an old report, while aside":  {said(Aside, 9*s), Away, Stale | Quiet},
+		"a missed round":              {said(membership.Full|membership.NoPort, 8*s), membership.Serving, membership.MissedRound},
+		"a missed round, while aside": {said(membership.Aside|membership.Unready, 8*s), membership.Slow, membership.Aside | membership.MissedRound},
+		"an old report":               {said(0, 9*s), membership.Away, membership.Stale | membership.MissedRound},
+		"an old report, while aside":  {said(membership.Aside, 9*s), membership.Away, membership.Stale | membership.MissedRound},
 
-		"a slow disk":                  {waits(1500*ms, s, well), Serving, 0},
-		"a commit on a slow disk":      {waits(1500*ms, 4*s, well), Serving, Waits},
-		"a disk that has just stalled": {waits(3*s, 0, well), Serving, Waits},
-		"a hung disk":                  {waits(10*s, 0, says(Suspended)), Hung, Suspended | Waits | DiskHangs},
-		"the same, without a report":   {waits(10*s, 0, Evidence{}), Hung, unheard | Waits | DiskHangs},
-		"the same, while aside":        {waits(10*s, 0, says(Aside)), Slow, Aside | Waits | DiskHangs},
-		"a disk that has woken up":     {waits(10*s, 0, well), Serving, Waits | DiskHangs},
-		"a commit on a hung disk":      {waits(60*s, 61*s, Evidence{}), Hung, unheard | Waits | DiskHangs},
-		"a new lock":                   {waits(ms, 2*s, well), Serving, lock},
-		"a lasting lock":               {waits(ms, 10*s, says(Aside)), Hung, lock | DatabaseHangs},
-		"the same on a slow disk":      {waits(2*s, 20*s, well), Hung, lock | DatabaseHangs},
+		"a slow disk":                  {waits(1500*ms, s, well), membership.Serving, 0},
+		"a commit on a slow disk":      {waits(1500*ms, 4*s, well), membership.Serving, membership.Waits},
+		"a disk that has just stalled": {waits(3*s, 0, well), membership.Serving, membership.Waits},
+		"a hung disk":                  {waits(10*s, 0, says(membership.Suspended)), membership.Hung, membership.Suspended | membership.Waits | membership.DiskHangs},
+		"the same, without a report":   {waits(10*s, 0, Evidence{}), membership.Hung, unheard | membership.Waits | membership.DiskHangs},
+		"the same, while aside":        {waits(10*s, 0, says(membership.Aside)), membership.Slow, membership.Aside | membership.Waits | membership.DiskHangs},
+		"a disk that has woken up":     {waits(10*s, 0, well), membership.Serving, membership.Waits | membership.DiskHangs},
+		"a commit on a hung disk":      {waits(60*s, 61*s, Evidence{}), membership.Hung, unheard | membership.Waits | membership.DiskHangs},
+		"a new lock":                   {waits(ms, 2*s, well), membership.Serving, lock},
+		"a lasting lock":               {waits(ms, 10*s, says(membership.Aside)), membership.Hung, lock | membership.DatabaseHangs},
+		"the same on a slow disk":      {waits(2*s, 20*s, well), membership.Hung, lock | membership.DatabaseHangs},
 	} {
-		if got, want := Evaluate(c.Evidence), (Condition{c.state, c.causes}); got != want {
+		if got, want := Evaluate(c.Evidence), (membership.Condition{c.state, c.causes}); got != want {
 			t.Errorf("%s: got %+b; want %+b", name, got, want)
 		}
 	}
@@ -59,8 +61,8 @@ func TestJudge(t *testing.T) {
 
 // Members of two releases exchange these bits during an upgrade.
 func TestReportedCausesKeepTheirValues(t *testing.T) {
-	for i, got := range []Causes{
-		Suspended, Unproven, Aside, NoLease, Full, NoPort, BadDisk, DiskFull, Unready, Unexplained, Standby,
+	for i, got := range []membership.Causes{
+		membership.Suspended, membership.Unproven, membership.Aside, membership.NoLease, membership.Full, membership.NoPort, membership.BadDisk, membership.DiskFull, membership.Unready, membership.Unexplained, membership.Standby,
 	} {
 		if got != 1<<i {
 			t.Errorf("cause %d = %#x; want %#x", i, got, 1<<i)

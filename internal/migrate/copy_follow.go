@@ -10,11 +10,11 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/instance"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zkclient"
@@ -48,7 +48,7 @@ type Host struct {
 	Open func(ctx context.Context, report func(error))
 	// Moved, Members and Logins are as in Cutover.
 	Moved   func(from, until time.Time)
-	Members func() *memberstatus.Membership
+	Members func() *membership.Membership
 	Logins  Logins
 	// Stage returns the state of the move.
 	Stage func(context.Context) Stage

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/config"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/internal/zkclient"
@@ -34,7 +34,7 @@ type Cutover struct {
 	// Logs has the log directory of a standalone ZooKeeper that is copied from its files. It is empty for an ensemble.
 	Logs []string
 	// Members returns the state of hquorum's own servers.
-	Members func() *memberstatus.Membership
+	Members func() *membership.Membership
 	Logins  Logins
 	// Halt stops Mirror.Run, and waits until it has returned.
 	Halt func()

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -57,7 +56,7 @@ func (m *Cutover) reportClients(ctx context.Context, report func(Event)) {
 	all := len(c.waiting)
 	for time.Since(c.began) < clientsTimeout && len(c.waiting) > 0 && ctx.Err() == nil {
 		var connections []*hbasemodel.Session
-		var refused []sourceapi.RefusedLogin
+		var refused []hbasemodel.RefusedLogin
 		if c.logsIn || m.Config.TLS.Wanted() {
 			connections, refused = m.Logins.Clients(ctx)
 		}
@@ -82,7 +81,7 @@ func newRollCall(sessions []zkserver.Session, logsIn bool, report func(Event)) *
 }
 
 // noteRefusals reports each refusal once, and stops waiting for its session.
-func (c *rollCall) noteRefusals(all []sourceapi.RefusedLogin) {
+func (c *rollCall) noteRefusals(all []hbasemodel.RefusedLogin) {
 	for _, r := range all {
 		if serverstate.Casual(r) || r.Last.Before(c.began.Add(-clientsTimeout)) {
 			continue

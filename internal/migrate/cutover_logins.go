@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Logins asks all of hquorum's servers about logins.
@@ -16,7 +15,7 @@ type Logins interface {
 	// Trials has each server try its keytab. It leaves out those that do not answer.
 	Trials(ctx context.Context) []KerberosCheck
 	// Clients returns all sessions with their connections, and the logins that were refused.
-	Clients(ctx context.Context) ([]*hbasemodel.Session, []sourceapi.RefusedLogin)
+	Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin)
 }
 
 // checkLogins tries each member's keytab, and names the logins that ZooKeeper accepts and hquorum will refuse.

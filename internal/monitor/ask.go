@@ -7,48 +7,18 @@ import (
 	"path"
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // ErrAway: the quorum is away, so that nothing can be asked of it. The error says
 // why; what was seen last is still shown.
 var ErrAway = errors.New("the quorum is away")
 
-// Telling says whether the quorum tells what was asked.
-type Telling struct {
-	Told bool `json:"told"`
-	// Reason says why it does not and what would help, empty if it does.
-	Reason string `json:"reason,omitempty"`
-	// Missing names the members that have not answered, so that their clients' part is missing.
-	Missing []string `json:"missing,omitempty" doc:"members that have not answered for their clients"`
-	// Hidden counts the entries that are left out for a visitor. Note says so, and how to see them.
-	Hidden int    `json:"hidden,omitempty" doc:"entries that are left out, because ACLs protect them"`
-	Note   string `json:"note,omitempty" doc:"says that entries are hidden, and how to see them"`
-}
-
-// Sessions are the quorum's sessions with the roles of their clients.
-type Sessions struct {
-	Telling
-	Rows []*hbasemodel.Session `json:"rows"`
-}
-
-// Watches counts who waits for what.
-type Watches struct {
-	Telling
-	hbasemodel.Watches
-}
-
-// Traffic is what clients did that deserves a look.
-type Traffic struct {
-	Telling
-	sourceapi.Traffic
-}
-
 // Sessions asks for the quorum's sessions. Where the quorum does not tell them
 // that is no error. The error matches ErrAway, or says why the quorum could not
 // answer; so do those of Watches, Traffic and About.
-func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
+func (l *Lookout) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 	rows, told, err := ask(ctx, l, l.o.Quorum.Sessions)
 	if err != nil {
 		return nil, err
@@ -65,7 +35,7 @@ func (l *Lookout) Sessions(ctx context.Context) (*Sessions, error) {
 		l.hidePorts(s)
 		s.Ephemerals = withhold(rights, &told, s.Ephemerals, func(at string) string { return at })
 	}
-	return &Sessions{Telling: told, Rows: rows}, nil
+	return &apitypes.Sessions{Completeness: told, Rows: rows}, nil
 }
 
 // Origins returns the host:port from which the sessions of HBase's servers connect, if the quorum tells them apart
@@ -82,12 +52,12 @@ func (l *Lookout) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
 }
 
 // Watches asks who waits for what.
-func (l *Lookout) Watches(ctx context.Context) (*Watches, error) {
+func (l *Lookout) Watches(ctx context.Context) (*apitypes.Watches, error) {
 	w, told, err := ask(ctx, l, l.o.Quorum.Watches)
 	if err != nil {
 		return nil, err
 	}
-	answer := &Watches{Telling: told}
+	answer := &apitypes.Watches{Completeness: told}
 	if w != nil {
 		answer.Watches = *w
 	}
@@ -95,27 +65,27 @@ func (l *Lookout) Watches(ctx context.Context) (*Watches, error) {
 		answer.Missing = l.o.Census.AddWatches(ctx, &answer.Watches)
 	}
 	pathOf := func(c hbasemodel.PathCount) string { return c.Path }
-	answer.ByPath = withhold(l.survey(ctx), &answer.Telling, answer.ByPath, pathOf)
+	answer.ByPath = withhold(l.survey(ctx), &answer.Completeness, answer.ByPath, pathOf)
 	return answer, nil
 }
 
 // Traffic asks what clients did.
-func (l *Lookout) Traffic(ctx context.Context) (*Traffic, error) {
+func (l *Lookout) Traffic(ctx context.Context) (*apitypes.Traffic, error) {
 	t, told, err := ask(ctx, l, l.allTraffic)
 	if err != nil {
 		return nil, err
 	}
-	answer := &Traffic{Telling: told}
+	answer := &apitypes.Traffic{Completeness: told}
 	if t != nil {
 		answer.Traffic = *t
 		// A server that starts looks for znodes that its own cluster does not have yet.
-		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m sourceapi.Miss) bool {
+		answer.Misses = slices.DeleteFunc(slices.Clone(t.Misses), func(m hbasemodel.Miss) bool {
 			_, err := l.model.Cluster(path.Dir(m.Path))
 			return err == nil
 		})
-		rights, told := l.survey(ctx), &answer.Telling
-		answer.Misses = withhold(rights, told, answer.Misses, func(m sourceapi.Miss) string { return m.Path })
-		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m sourceapi.Mistake) string { return m.Cluster })
+		rights, told := l.survey(ctx), &answer.Completeness
+		answer.Misses = withhold(rights, told, answer.Misses, func(m hbasemodel.Miss) string { return m.Path })
+		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m hbasemodel.Mistake) string { return m.Cluster })
 	}
 	return answer, nil
 }
@@ -129,18 +99,18 @@ func (l *Lookout) About(ctx context.Context) (hbasemodel.About, error) {
 }
 
 // ask asks the quorum, unless it is away.
-func ask[A any](ctx context.Context, l *Lookout, question func(context.Context) (A, error)) (answer A, told Telling, err error) {
+func ask[A any](ctx context.Context, l *Lookout, question func(context.Context) (A, error)) (answer A, told apitypes.Completeness, err error) {
 	if err := l.away(); err != nil {
 		return answer, told, err
 	}
 	answer, err = question(ctx)
 	switch {
 	case errors.Is(err, hbasemodel.ErrNotTold):
-		return answer, Telling{Reason: err.Error()}, nil
+		return answer, apitypes.Completeness{Reason: err.Error()}, nil
 	case err != nil:
 		return answer, told, err
 	}
-	return answer, Telling{Told: true}, nil
+	return answer, apitypes.Completeness{Told: true}, nil
 }
 
 // away gives why the quorum cannot be asked, nil if it can.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 const (
@@ -17,8 +17,8 @@ const (
 
 // course is the verdict over time. It is immutable.
 type course struct {
-	over    []incident.Period
-	current incident.Period
+	over    []apitypes.Period
+	current apitypes.Period
 	// noted is the last examination by this process's own clock, which shows whether the doctor has stood still.
 	noted time.Time
 }
@@ -30,15 +30,15 @@ func (c course) extended(verdict doctor.Health, now, watched time.Time) course {
 		c.current.Until = now
 	}
 	if !unbroken || c.current.State != string(verdict) {
-		c.over = slices.Concat(c.over[max(len(c.over)-maxPeriods, 0):], []incident.Period{c.current})
-		c.current = incident.Period{From: now, Until: now, State: string(verdict)}
+		c.over = slices.Concat(c.over[max(len(c.over)-maxPeriods, 0):], []apitypes.Period{c.current})
+		c.current = apitypes.Period{From: now, Until: now, State: string(verdict)}
 	}
 	c.noted = time.Now()
 	return c
 }
 
 // periods returns all periods. The last one lasts until the next examination is overdue.
-func (c course) periods() []incident.Period {
+func (c course) periods() []apitypes.Period {
 	c.current.Until = c.current.Until.Add(examineTimeout)
-	return slices.Concat(c.over, []incident.Period{c.current})
+	return slices.Concat(c.over, []apitypes.Period{c.current})
 }

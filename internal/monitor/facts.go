@@ -8,7 +8,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
@@ -64,7 +63,7 @@ type facts struct {
 	about    answer[hbasemodel.About]
 	sessions answer[[]*hbasemodel.Session]
 	watches  answer[*hbasemodel.Watches]
-	traffic  answer[*sourceapi.Traffic]
+	traffic  answer[*hbasemodel.Traffic]
 }
 
 // askOften asks the quorum, once a second at most, while it is there.

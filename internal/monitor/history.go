@@ -12,128 +12,24 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
-	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// History lists the changes to a znode, or to its subtree.
-type History struct {
-	Telling
-	// Since is the time from which all changes are known.
-	Since time.Time `json:"since,omitzero"`
-	// Outages are the periods after Since in which changes may be missing.
-	Outages []hbasemodel.Outage `json:"outages,omitempty"`
-	// Absent means that the znode does not exist, and has not existed at any time after Since.
-	Absent bool `json:"absent,omitempty"`
-	// Cut means that there were more changes than requested. Rows has the latest.
-	Cut bool `json:"cut"`
-	// Below counts the changes in the subtree, if only the znode's own were requested.
-	Below int `json:"below,omitempty" doc:"changes below the znode, where only its own were asked for"`
-	// Rows are in chronological order.
-	Rows []*Change `json:"rows"`
-}
 
-// Change is what a transaction did to a znode, and what that means.
-type Change struct {
-	Time time.Time            `json:"time"`
-	Zxid int64                `json:"zxid"`
-	Kind sourceapi.ChangeKind `json:"kind" enum:"created,deleted,data,acl"`
-	Path string               `json:"path"`
-	// Session is the session that made the change. Server is set if it belonged to a master or a region server.
-	Session hbasemodel.SessionID `json:"session,omitzero"`
-	Server  string               `json:"server,omitempty"`
-	// Address is the client's host:port, and User is its authenticated identity, such as digest:joe. They are empty if
-	// the quorum does not record them.
-	Address string `json:"address,omitempty"`
-	User    string `json:"user,omitempty"`
-	// Cause says why an ephemeral znode was deleted.
-	Cause hbasemodel.Cause `json:"cause,omitempty" enum:"closed,expired,withdrawn,deleted,shim-died,unknown"`
-	// Crashed means that the session expired because its process had died.
-	Crashed bool `json:"crashed,omitempty" doc:"the cause is expired because the process had died"`
-	// Summary describes the znode's content after the change, or before it if the znode was deleted.
-	Summary string `json:"summary,omitempty"`
-	// Fields lists what changed in an existing znode.
-	Fields []Field `json:"fields,omitempty"`
-}
 
-// Field is a part of a znode that was changed.
-type Field struct {
-	Name string `json:"name"`
-	Old  string `json:"old"`
-	New  string `json:"new"`
-}
-
-// By returns the name of the master or region server that made the change. For any other client it returns the session,
-// with the address and the user if they are known.
-func (c *Change) By() string {
-	if c.Server != "" || c.Session == 0 {
-		return c.Server
-	}
-	by := c.Session.String()
-	if c.Address != "" {
-		by += " from " + c.Address
-	}
-	if c.User != "" {
-		by += " as " + c.User
-	}
-	return by
-}
-
-// Meaning describes the change in one line.
-func (c *Change) Meaning() string {
-	var parts []string
-	for _, f := range c.Fields {
-		before, after := fromDifference(f.Old, f.New)
-		parts = append(parts, fmt.Sprintf("%s: %s → %s", f.Name, brief(before), brief(after)))
-	}
-	switch {
-	case len(parts) > 0:
-	case c.Kind == sourceapi.DataSet, c.Kind == sourceapi.ACLSet:
-		parts = append(parts, "rewritten without a change")
-	default:
-		parts = append(parts, brief(c.Summary))
-	}
-	if c.Cause != "" {
-		left := hbasemodel.Event{Cause: c.Cause, Crashed: c.Crashed, Origin: hbasemodel.Origin{Path: c.Path}}
-		parts = append(parts, "("+serverstate.LeaverOf(left).Words()+")")
-	}
-	return strings.Join(parts, ", ")
-}
-
-// maxValueRunes is how much of a value a line shows.
-const maxValueRunes = 80
-
-func brief(text string) string {
-	if letters := []rune(text); len(letters) > maxValueRunes {
-		return string(letters[:maxValueRunes]) + "…"
-	}
-	return text
-}
-
-// fromDifference drops most of the common start of two values, if brief would cut them off before they differ.
-func fromDifference(a, b string) (string, string) {
-	const kept = maxValueRunes / 4
-	x, y, common := []rune(a), []rune(b), 0
-	for common < min(len(x), len(y)) && x[common] == y[common] {
-		common++
-	}
-	if common < maxValueRunes-kept || max(len(x), len(y)) <= maxValueRunes {
-		return a, b
-	}
-	return "…" + string(x[common-kept:]), "…" + string(y[common-kept:])
-}
 
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
 // error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or says why the quorum could not answer.
-func (l *Lookout) History(ctx context.Context, of sourceapi.Changed, most int) (*History, error) {
+func (l *Lookout) History(ctx context.Context, of sourceapi.Changed, most int) (*apitypes.History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	h := &History{Rows: []*Change{}}
+	h := &apitypes.History{Rows: []*apitypes.Change{}}
 	historian, is := l.o.Quorum.(sourceapi.Historian)
 	if !is {
 		h.Reason = l.whyNoHistory()
@@ -198,31 +94,19 @@ func (l *Lookout) History(ctx context.Context, of sourceapi.Changed, most int) (
 		}
 		h.Rows = append(h.Rows, change)
 	}
-	h.hide(hidden)
+	noteHidden(&h.Completeness, hidden)
 	return h, nil
-}
-
-// Difference lists what differs between two moments.
-type Difference struct {
-	Telling
-	// From and To are the two moments.
-	From time.Time `json:"from"`
-	To   time.Time `json:"to"`
-	// Rows has one event for each difference, with the time and the author of the last change.
-	Rows []incident.Happening `json:"rows"`
-	// Cut means that Rows has reached its limit of 100,000, so that differences may be missing.
-	Cut bool `json:"cut,omitempty" doc:"the rows have reached their limit, so differences may be missing"`
 }
 
 // maxDifferences bounds the rows of a Difference.
 const maxDifferences = 100_000
 
 // Difference compares the state that the Lookout shows with the state at from. It returns the same errors as History.
-func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, error) {
+func (l *Lookout) Difference(ctx context.Context, from time.Time) (*apitypes.Difference, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	d := &Difference{From: from, To: l.Now(), Rows: []incident.Happening{}}
+	d := &apitypes.Difference{From: from, To: l.Now(), Rows: []apitypes.DescribedEvent{}}
 	historian, is := l.o.Quorum.(sourceapi.Historian)
 	if !is {
 		d.Reason = l.whyNoHistory()
@@ -240,16 +124,16 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*Difference, 
 		return nil, err
 	}
 	for _, e := range l.publicView(model).Events(0, maxDifferences).Events {
-		d.Rows = append(d.Rows, incident.NewHappening(e))
+		d.Rows = append(d.Rows, incident.Describe(e))
 	}
 	all := len(model.Events(0, maxDifferences).Events)
-	d.hide(all - len(d.Rows))
+	noteHidden(&d.Completeness, all - len(d.Rows))
 	d.Cut = all == maxDifferences
 	return d, l.attribute(ctx, historian, d)
 }
 
 // attribute sets the time and the author of each row from the last change to its znode.
-func (l *Lookout) attribute(ctx context.Context, historian sourceapi.Historian, d *Difference) error {
+func (l *Lookout) attribute(ctx context.Context, historian sourceapi.Historian, d *apitypes.Difference) error {
 	type fate struct{ last, deleted *sourceapi.Change }
 	fates := map[string]*fate{} // by path
 	for _, h := range d.Rows {
@@ -285,7 +169,7 @@ func (l *Lookout) attribute(ctx context.Context, historian sourceapi.Historian, 
 			h.By = by
 		}
 	}
-	slices.SortStableFunc(d.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(d.Rows, func(a, b apitypes.DescribedEvent) int { return a.Time.Compare(b.Time) })
 	return nil
 }
 
@@ -308,8 +192,8 @@ func (e *explained) Reset() {
 }
 
 // change decodes a change for users.
-func (l *Lookout) change(c *sourceapi.Change) (*Change, error) {
-	shown := &Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User,
+func (l *Lookout) change(c *sourceapi.Change) (*apitypes.Change, error) {
+	shown := &apitypes.Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User,
 		Cause: c.Cause}
 	shown.Crashed = c.Crashed
 	if c.Owned != nil {
@@ -345,7 +229,7 @@ func (l *Lookout) change(c *sourceapi.Change) (*Change, error) {
 	maps.Copy(names, after)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if before[name] != after[name] {
-			shown.Fields = append(shown.Fields, Field{name, before[name], after[name]})
+			shown.Fields = append(shown.Fields, apitypes.Field{name, before[name], after[name]})
 		}
 	}
 	return shown, nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
@@ -18,7 +19,7 @@ import (
 const maxStrangers = 500
 
 // collectProblems adds the assessment to f, and notes in i what that lacks.
-func (l *Lookout) collectProblems(f *incident.Facts, i *Incident, found *assessment) {
+func (l *Lookout) collectProblems(f *incident.Facts, i *apitypes.Incident, found *assessment) {
 	for _, a := range found.Rows {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: a})
 	}
@@ -88,7 +89,7 @@ func (l *Lookout) forgotten(from, to time.Time, found *assessment) (all []string
 }
 
 // collectEvents adds the events and their authors to f, and notes in i what they lack.
-func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incident) error {
+func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *apitypes.Incident) error {
 	events := l.model.Events(0, maxDifferences).Events
 	if _, full := l.model.EventLimit(); full && len(events) > 0 && events[0].Time.After(f.From) {
 		i.Known = events[0].Time
@@ -112,12 +113,12 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *Incid
 	return nil
 }
 
-func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Incident, h sourceapi.Historian) error {
+func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *apitypes.Incident, h sourceapi.Historian) error {
 	listed, servers := map[int64]bool{}, sessionsOf(f.Snapshot)
 	for _, e := range f.Events {
 		listed[e.Zxid] = true
 	}
-	var strangers []*Change
+	var strangers []*apitypes.Change
 	rights := l.survey(ctx)
 	f.Authors = map[int64]string{}
 	cluster := sourceapi.Changed{Path: i.Cluster, Below: true, Since: f.From}
@@ -139,7 +140,7 @@ func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *Inci
 	if known.After(f.From) {
 		i.Known = later(i.Known, known)
 	}
-	strangers = slices.DeleteFunc(strangers, func(c *Change) bool { return servers[c.Session] })
+	strangers = slices.DeleteFunc(strangers, func(c *apitypes.Change) bool { return servers[c.Session] })
 	if len(strangers) > maxStrangers {
 		i.Untold = append(i.Untold, fmt.Sprintf(
 			"More than %d changes by clients other than HBase: `hquorum history %s -R` lists all.",
@@ -202,7 +203,7 @@ func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
 }
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
-func (l *Lookout) loads(ctx context.Context, i *Incident) (map[string][]sourceapi.Load, error) {
+func (l *Lookout) loads(ctx context.Context, i *apitypes.Incident) (map[string][]sourceapi.Load, error) {
 	teller, tells := l.o.Quorum.(sourceapi.Loads)
 	if !tells {
 		return map[string][]sourceapi.Load{}, nil

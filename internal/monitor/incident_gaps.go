@@ -3,13 +3,14 @@ package monitor
 import (
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 // collectGaps notes in i the parts of its period whose events are missing although there is a history.
-func (l *Lookout) collectGaps(f *incident.Facts, i *Incident) error {
+func (l *Lookout) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
 	type replay interface{ CompleteSince() time.Time }
 	if r, is := l.o.Quorum.(replay); is && r.CompleteSince().After(f.From) {
 		i.Known = later(i.Known, r.CompleteSince())

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -25,17 +25,17 @@ func silentFor(d time.Duration) hbasemodel.Departure {
 }
 
 // entries returns all entries of an incident, in chronological order.
-func entries(i *Incident) []incident.Entry {
+func entries(i *apitypes.Incident) []apitypes.Entry {
 	all := slices.Concat(i.Open, i.Unusual, i.Routine)
 	for _, o := range i.Outages {
 		all = append(append(all, o.Entry), o.Entries...)
 	}
-	slices.SortStableFunc(all, func(a, b incident.Entry) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(all, func(a, b apitypes.Entry) int { return a.Time.Compare(b.Time) })
 	return all
 }
 
 // incidentSince returns the incident, and its headline and entries with times of day.
-func incidentSince(t *testing.T, l *Lookout, from time.Time) (*Incident, string) {
+func incidentSince(t *testing.T, l *Lookout, from time.Time) (*apitypes.Incident, string) {
 	t.Helper()
 	i, err := l.Incident(t.Context(), "/hbase", from)
 	if err != nil {

@@ -9,11 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
@@ -21,25 +22,25 @@ import (
 // Census knows the members of a quorum, and asks each for what it alone knows about its clients.
 type Census interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
-	Membership() *memberstatus.Membership
+	Membership() *membership.Membership
 	// Events returns the events of the quorum itself. Those of one member are in the order in which they happened.
-	Events() []memberstatus.MemberEvent
+	Events() []membership.MemberEvent
 	// AddSessions completes the sessions that other members keep, and AddWatches adds their clients' watches. Both
 	// return the names of the members that have not answered.
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
 	AddWatches(ctx context.Context, watches *hbasemodel.Watches) (missing []string)
 	// Watchers returns the watches of the other members' clients, in any order.
-	Watchers(ctx context.Context, f sourceapi.WatchFilter) (rows []sourceapi.Watch, missing []string)
+	Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string)
 	// Loads returns how busy each member has been since a time.
 	Loads(ctx context.Context, since time.Time) (byMember map[string][]sourceapi.Load, missing []string)
 	// AddTraffic adds what the other members reported last. It must not block.
-	AddTraffic(traffic *sourceapi.Traffic)
+	AddTraffic(traffic *hbasemodel.Traffic)
 	// MemberName returns the name of the server with an ID, or "" if it is not known. It must not block.
 	MemberName(id string) string
 }
 
 // allTraffic returns what the clients of all members did.
-func (l *Lookout) allTraffic(ctx context.Context) (*sourceapi.Traffic, error) {
+func (l *Lookout) allTraffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	source, records := l.o.Quorum.(sourceapi.TrafficRecorder)
 	if !records {
 		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it %s", hbasemodel.ErrNotTold,
@@ -61,22 +62,14 @@ func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, err
 	return all, err
 }
 
-// Members are the quorum's own servers, and what is wrong with them.
-type Members struct {
-	memberstatus.Membership
-	Summary  string           `json:"summary" example:"3 of 3 members, zk2 leads, survives 1 failure"`
-	Problems []doctor.Anomaly `json:"problems" doc:"the worst first"`
-	Silenced []doctor.Anomaly `json:"silenced,omitempty" doc:"findings that do not count, because of --silence"`
-}
-
 // Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
 // past.
-func (l *Lookout) Members() *Members {
+func (l *Lookout) Members() *apitypes.Members {
 	if l.o.Census == nil {
 		return nil
 	}
 	m := l.o.Census.Membership()
-	all := &Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
+	all := &apitypes.Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
 	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
 		return l.whole.examineMembers(m)
 	})
@@ -90,15 +83,15 @@ func (l *Lookout) Members() *Members {
 
 // ForgottenMembers returns the servers on an external etcd that went down in the last week, and that m does not list. A
 // server lists only those that it has seen lately.
-func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
+func (l *Lookout) ForgottenMembers(m *apitypes.Members) (names []string) {
 	const maxAge = 7 * 24 * time.Hour
 	if m == nil || len(m.Etcd) == 0 {
 		return nil
 	}
 	down := map[string]bool{}
 	for _, e := range l.o.Census.Events() {
-		if e.Kind == memberstatus.MemberDown || e.Kind == memberstatus.MemberUp {
-			down[e.Member] = e.Kind == memberstatus.MemberDown && l.Now().Sub(e.Time) < maxAge
+		if e.Kind == membership.MemberDown || e.Kind == membership.MemberUp {
+			down[e.Member] = e.Kind == membership.MemberDown && l.Now().Sub(e.Time) < maxAge
 		}
 	}
 	for _, listed := range m.Members {
@@ -112,7 +105,7 @@ func (l *Lookout) ForgottenMembers(m *Members) (names []string) {
 // maxStart, does not enter the list of resolved ones.
 const firstPoll, maxStart = 5 * time.Second, time.Minute
 
-func (l *Lookout) examineMembers(m *memberstatus.Membership) *doctor.Report {
+func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
 	if l.own.examiner == nil {
@@ -144,15 +137,15 @@ type ownCheckup struct {
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.
-func (l *Lookout) MemberEntries(from, to time.Time) (entries []incident.Entry) {
+func (l *Lookout) MemberEntries(from, to time.Time) (entries []apitypes.Entry) {
 	for _, e := range l.memberEvents(from, to) {
 		entries = append(entries, incident.MemberEntry(e))
 	}
-	slices.SortStableFunc(entries, func(a, b incident.Entry) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(entries, func(a, b apitypes.Entry) int { return a.Time.Compare(b.Time) })
 	return entries
 }
 
-func (l *Lookout) memberEvents(from, to time.Time) (events []memberstatus.MemberEvent) {
+func (l *Lookout) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
 	census := l.Latest().o.Census
 	if census == nil {
 		return nil

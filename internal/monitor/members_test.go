@@ -7,9 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -21,10 +22,10 @@ type twoMembers struct{ Census }
 
 func (twoMembers) MemberName(id string) string { return map[string]string{zk2ID: "zk2"}[id] }
 
-func (twoMembers) AddTraffic(*sourceapi.Traffic) {}
+func (twoMembers) AddTraffic(*hbasemodel.Traffic) {}
 
-func (twoMembers) Membership() *memberstatus.Membership {
-	return &memberstatus.Membership{Members: []memberstatus.Member{{Name: "zk1"}, {Name: "zk2"}}}
+func (twoMembers) Membership() *membership.Membership {
+	return &membership.Membership{Members: []membership.Member{{Name: "zk1"}, {Name: "zk2"}}}
 }
 
 func (twoMembers) Loads(context.Context, time.Time) (map[string][]sourceapi.Load, []string) {
@@ -99,7 +100,7 @@ func (f *loadFile) Loads(time.Time) ([]sourceapi.Load, error) {
 func TestOwnLoadsAreReadOnce(t *testing.T) {
 	for want, census := range []Census{twoMembers{}, nil} {
 		file := &loadFile{}
-		_, err := New(Options{Quorum: file, Census: census}).loads(t.Context(), &Incident{})
+		_, err := New(Options{Quorum: file, Census: census}).loads(t.Context(), &apitypes.Incident{})
 		if err != nil || file.reads != want {
 			t.Errorf("with the census %v: got %d reads and %v, want %d", census, file.reads, err, want)
 		}
@@ -112,8 +113,8 @@ type changingCensus struct {
 	down *atomic.Bool
 }
 
-func (c changingCensus) Membership() *memberstatus.Membership {
-	return &memberstatus.Membership{Members: []memberstatus.Member{
+func (c changingCensus) Membership() *membership.Membership {
+	return &membership.Membership{Members: []membership.Member{
 		{Name: "zk1", Up: true}, {Name: "zk2", Up: !c.down.Load()}, {Name: "zk3", Up: true},
 	}}
 }

@@ -7,35 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
-
-// Others lists the programs other than HBase that keep znodes in the quorum.
-type Others struct {
-	Rows []*Other `json:"rows"`
-	// Unsearched is how many znodes were not searched, because there are too many.
-	Unsearched int `json:"unsearched,omitempty" doc:"znodes that were not searched, because there are too many"`
-	// Note says that protected znodes were not searched, and how to see them.
-	Note string `json:"note,omitempty" doc:"says that protected znodes were not searched"`
-}
-
-// Other is a program other than HBase.
-type Other struct {
-	// Program is its name, and Path where it has its znodes.
-	Program string `json:"program"`
-	Path    string `json:"path"`
-	// Leader is the program's leading server, or empty if it has none at the moment. Office is the program's own term
-	// for that role. Both are empty for a program without leaders.
-	Office string `json:"office,omitempty"`
-	Leader string `json:"leader,omitempty"`
-	// Members are the program's live servers, if it registers them in the quorum.
-	Members []string `json:"members"`
-	// Hidden means that ACLs hide the leader or the members.
-	Hidden bool `json:"hidden,omitempty" doc:"ACLs hide who leads or lives"`
-	// Problem says what is wrong with the program. It is empty if nothing is.
-	Problem string `json:"problem,omitempty"`
-}
 
 const (
 	// maxSearched bounds how many znodes are searched.
@@ -46,12 +21,12 @@ const (
 
 // Others searches the tree for other programs, level by level. The error matches ErrAway, or says why the quorum could
 // not answer.
-func (l *Lookout) Others(ctx context.Context) (*Others, error) {
+func (l *Lookout) Others(ctx context.Context) (*apitypes.Others, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
 	r := &reader{survey: l.patientSurvey(ctx)}
-	found := &Others{Rows: []*Other{}}
+	found := &apitypes.Others{Rows: []*apitypes.Other{}}
 	clusters := map[string][]string{} // their names, by the znode above them
 	for _, c := range l.model.Clusters() {
 		clusters[path.Dir(c.Parent)] = append(clusters[path.Dir(c.Parent)], path.Base(c.Parent))
@@ -82,7 +57,7 @@ func (l *Lookout) Others(ctx context.Context) (*Others, error) {
 }
 
 // searchAt adds the programs that keep their znodes at a path, and returns the names of the other children.
-func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
+func (l *Lookout) searchAt(r *reader, at string, found *apitypes.Others) []string {
 	r.hidden = false
 	names := r.children(at)
 	if r.hidden && l.visitor {
@@ -94,7 +69,7 @@ func (l *Lookout) searchAt(r *reader, at string, found *Others) []string {
 			continue
 		}
 		r.hidden = false
-		o := &Other{Program: p.name, Path: at, Office: p.leaderTitle, Members: []string{}}
+		o := &apitypes.Other{Program: p.name, Path: at, Office: p.leaderTitle, Members: []string{}}
 		p.look(r, o)
 		o.Hidden = r.hidden
 		switch {

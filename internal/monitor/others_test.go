@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -46,46 +47,46 @@ func TestOthersWhereTheyAre(t *testing.T) {
 	for name, c := range map[string]struct {
 		znodes map[string]string
 		hidden string // a znode that not everybody may read
-		want   Other
+		want   apitypes.Other
 	}{
 		"Kafka below two levels": {
 			znodes: map[string]string{
 				"/infra/kafka/prod/brokers/ids/1": "", "/infra/kafka/prod/controller_epoch": "4",
 				"/infra/kafka/prod/controller": `{"brokerid":1}`,
 			},
-			want: Other{Program: "Kafka", Path: "/infra/kafka/prod", Office: "controller", Leader: "1", Members: []string{"1"}},
+			want: apitypes.Other{Program: "Kafka", Path: "/infra/kafka/prod", Office: "controller", Leader: "1", Members: []string{"1"}},
 		},
 		"Kafka at the root": {
 			znodes: map[string]string{"/brokers/ids/1": "", "/controller_epoch": "4", "/controller": `{"brokerid":1}`},
-			want:   Other{Program: "Kafka", Path: "/", Office: "controller", Leader: "1", Members: []string{"1"}},
+			want:   apitypes.Other{Program: "Kafka", Path: "/", Office: "controller", Leader: "1", Members: []string{"1"}},
 		},
 		"Patroni in a namespace": {
 			znodes: map[string]string{"/db/main/initialize": "1", "/db/main/members/n1": "{}", "/db/main/leader": "n1"},
-			want:   Other{Program: "Patroni", Path: "/db/main", Office: "primary", Leader: "n1", Members: []string{"n1"}},
+			want:   apitypes.Other{Program: "Patroni", Path: "/db/main", Office: "primary", Leader: "n1", Members: []string{"n1"}},
 		},
 		"an overseer that ACLs hide": {
 			znodes: map[string]string{"/solr/live_nodes/a:1_solr": "", "/solr/overseer": "", "/solr/overseer_elect/leader": `{"id":"7-a:1_solr-n_1"}`},
 			hidden: "/solr/overseer_elect/leader",
-			want:   Other{Program: "Solr", Path: "/solr", Office: "overseer", Members: []string{"a:1_solr"}, Hidden: true},
+			want:   apitypes.Other{Program: "Solr", Path: "/solr", Office: "overseer", Members: []string{"a:1_solr"}, Hidden: true},
 		},
 		"bookies without room": {
 			znodes: map[string]string{"/ledgers/LAYOUT": "", "/ledgers/available/b1:3181": "", "/ledgers/available/readonly/b2:3181": ""},
-			want: Other{
+			want: apitypes.Other{
 				Program: "BookKeeper", Path: "/ledgers", Members: []string{"b1:3181", "b2:3181"},
 				Problem: "1 of 2 bookies are read-only; their disks may be full",
 			},
 		},
 		"stopped NameNodes": {
 			znodes: map[string]string{"/hadoop-ha/ns1": ""},
-			want:   Other{Program: "HDFS", Path: "/hadoop-ha/ns1", Office: "active NameNode", Problem: "there is no active NameNode"},
+			want:   apitypes.Other{Program: "HDFS", Path: "/hadoop-ha/ns1", Office: "active NameNode", Problem: "there is no active NameNode"},
 		},
 		"a stopped ResourceManager in a znode of its own": {
 			znodes: map[string]string{"/my/yarn/" + activeBreadCrumb: "\x0a\x01c\x12\x03rm1"},
-			want:   Other{Program: "YARN", Path: "/my/yarn", Office: "active ResourceManager", Problem: "there is no active ResourceManager"},
+			want:   apitypes.Other{Program: "YARN", Path: "/my/yarn", Office: "active ResourceManager", Problem: "there is no active ResourceManager"},
 		},
 		"an old Flink": {
 			znodes: map[string]string{"/flink/default/jobgraphs": "", flinkAt: "\xac\xed flink@jm1:6123/user/rpc/resource_manager_0"},
-			want:   Other{Program: "Flink", Path: "/flink/default", Office: "leading JobManager", Leader: "jm1:6123"},
+			want:   apitypes.Other{Program: "Flink", Path: "/flink/default", Office: "leading JobManager", Leader: "jm1:6123"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

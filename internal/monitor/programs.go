@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/zk/apps"
 )
 
@@ -19,14 +20,14 @@ type program struct {
 	parent string
 	// root lists the other children of "/" that belong to the program if it runs without a chroot.
 	root []string
-	look func(*reader, *Other)
+	look func(*reader, *apitypes.Other)
 }
 
 var knownPrograms = []program{
 	{
 		name: "Kafka", leaderTitle: "controller", marks: []string{"brokers", "controller_epoch"},
 		root: []string{"admin", "config", "consumers", "isr_change_notification", "log_dir_event_notification"},
-		look: func(r *reader, o *Other) {
+		look: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "brokers/ids"))...)
 			o.Leader = r.leader(path.Join(o.Path, "controller"), apps.KafkaController)
 		},
@@ -34,7 +35,7 @@ var knownPrograms = []program{
 	{
 		name: "Solr", leaderTitle: "overseer", marks: []string{"live_nodes", "overseer"},
 		root: []string{"autoscaling", "collections", "configs", "overseer_elect"},
-		look: func(r *reader, o *Other) {
+		look: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "live_nodes"))...)
 			o.Leader = r.leader(path.Join(o.Path, "overseer_elect/leader"), apps.SolrOverseer)
 		},
@@ -42,7 +43,7 @@ var knownPrograms = []program{
 	{name: "BookKeeper", marks: []string{"available", "LAYOUT"}, look: lookAtBookies},
 	{name: "HDFS", leaderTitle: "active NameNode", parent: "hadoop-ha", look: lookAtHadoop},
 	{name: "YARN", leaderTitle: "active ResourceManager", parent: "yarn-leader-election", look: lookAtHadoop},
-	{name: "HDFS", leaderTitle: "active NameNode", marks: []string{activeBreadCrumb}, look: func(r *reader, o *Other) {
+	{name: "HDFS", leaderTitle: "active NameNode", marks: []string{activeBreadCrumb}, look: func(r *reader, o *apitypes.Other) {
 		if apps.ActiveHadoopServer(r.data(path.Join(o.Path, activeBreadCrumb))).RPC == "" {
 			o.Program, o.Office = "YARN", "active ResourceManager"
 		}
@@ -50,7 +51,7 @@ var knownPrograms = []program{
 	}},
 	{
 		name: "Flink", leaderTitle: "leading JobManager", marks: []string{"leader", "jobgraphs"},
-		look: func(r *reader, o *Other) {
+		look: func(r *reader, o *apitypes.Other) {
 			o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager/connection_info"), apps.FlinkLeader)
 			if o.Leader == "" {
 				o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager"+flinkLockSuffix), apps.FlinkLeader)
@@ -59,7 +60,7 @@ var knownPrograms = []program{
 	},
 	{
 		name: "Patroni", leaderTitle: "primary", marks: []string{"initialize", "members"},
-		look: func(r *reader, o *Other) {
+		look: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "members"))...)
 			o.Leader = string(r.data(path.Join(o.Path, "leader")))
 		},
@@ -83,7 +84,7 @@ func (p program) is(at string, children []string) bool {
 	return !slices.ContainsFunc(p.marks, func(mark string) bool { return !slices.Contains(children, mark) })
 }
 
-func lookAtHadoop(r *reader, o *Other) {
+func lookAtHadoop(r *reader, o *apitypes.Other) {
 	o.Leader = r.leader(path.Join(o.Path, "ActiveStandbyElectorLock"), activeServer)
 }
 
@@ -96,7 +97,7 @@ func activeServer(data []byte) string {
 	return s.Name + " at " + s.RPC
 }
 
-func lookAtBookies(r *reader, o *Other) {
+func lookAtBookies(r *reader, o *apitypes.Other) {
 	available := path.Join(o.Path, "available")
 	for _, name := range r.children(available) {
 		if name != readOnlyBookies {

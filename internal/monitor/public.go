@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
@@ -111,20 +112,13 @@ func (l *Lookout) hidePorts(s *hbasemodel.Session) {
 }
 
 // withhold removes the rows that name a path which the reader of l cannot list, and counts them in t.
-func withhold[R any](s *survey, t *Telling, rows []R, pathOf func(R) string) []R {
+func withhold[R any](s *survey, t *apitypes.Completeness, rows []R, pathOf func(R) string) []R {
 	if !s.l.visitor {
 		return rows
 	}
 	shown := slices.DeleteFunc(slices.Clone(rows), func(r R) bool { return !s.mayName(pathOf(r)) })
-	t.hide(len(rows) - len(shown))
+	noteHidden(t, len(rows) - len(shown))
 	return shown
-}
-
-// hide notes that an answer lacks n more rows.
-func (t *Telling) hide(n int) {
-	if t.Hidden += n; t.Hidden > 0 {
-		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", textfmt.HiddenFromVisitors, t.Hidden, textfmt.VisitorAdvice())
-	}
 }
 
 // showsChange reports whether the reader of l may see a change: the znode was public before and after it, and still is.
@@ -140,4 +134,11 @@ func (s *survey) showsChange(c *sourceapi.Change) bool {
 		return z != nil && (!z.Public() || !s.readable(z.Path) || !s.listed(z.Path))
 	}
 	return !c.Unlisted && !hidden(c.Before) && !hidden(c.After)
+}
+
+// noteHidden notes that an answer lacks n more rows.
+func noteHidden(t *apitypes.Completeness, n int) {
+	if t.Hidden += n; t.Hidden > 0 {
+		t.Note = fmt.Sprintf("Protected entries are %s (%d); %s", textfmt.HiddenFromVisitors, t.Hidden, textfmt.VisitorAdvice())
+	}
 }

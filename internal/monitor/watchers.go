@@ -4,16 +4,18 @@ import (
 	"context"
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Watchers says which session watches which path.
 type Watchers struct {
-	Telling
-	DataOnly bool              `json:"dataOnly,omitempty" doc:"a ZooKeeper omits watches of children, and all kinds"`
-	Total    int               `json:"total" doc:"all rows that match"`
-	Rows     []sourceapi.Watch `json:"rows" doc:"by path, and then by session"`
-	Next     string            `json:"next,omitempty" doc:"pass it as after= to get the following page"`
+	apitypes.Completeness
+	DataOnly bool               `json:"dataOnly,omitempty" doc:"a ZooKeeper omits watches of children, and all kinds"`
+	Total    int                `json:"total" doc:"all rows that match"`
+	Rows     []hbasemodel.Watch `json:"rows" doc:"by path, and then by session"`
+	Next     string             `json:"next,omitempty" doc:"pass it as after= to get the following page"`
 }
 
 // Limits returns a sentence about the watches that the quorum does not list, or "" if it lists all.
@@ -25,17 +27,17 @@ func (w *Watchers) Limits() string {
 }
 
 // Watchers lists the watches of all members' clients. It returns the same errors as Znode, but the path need not exist.
-func (l *Lookout) Watchers(ctx context.Context, f sourceapi.WatchFilter) (*Watchers, error) {
+func (l *Lookout) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watchers, error) {
 	if err := f.Validate(); err != nil {
 		return nil, err
 	}
-	own, told, err := ask(ctx, l, func(ctx context.Context) (sourceapi.WatchList, error) {
+	own, told, err := ask(ctx, l, func(ctx context.Context) (hbasemodel.WatchList, error) {
 		return sourceapi.ListWatches(ctx, l.o.Quorum, f)
 	})
 	if err != nil {
 		return nil, err
 	}
-	w := &Watchers{Telling: told, Rows: []sourceapi.Watch{}}
+	w := &Watchers{Completeness: told, Rows: []hbasemodel.Watch{}}
 	if !told.Told {
 		return w, nil
 	}
@@ -49,11 +51,11 @@ func (l *Lookout) Watchers(ctx context.Context, f sourceapi.WatchFilter) (*Watch
 	}
 	slices.SortFunc(w.Rows, sourceapi.CompareWatches)
 	// A session that moves has two connections for a moment.
-	w.Rows = slices.CompactFunc(w.Rows, func(a, b sourceapi.Watch) bool { return sourceapi.CompareWatches(a, b) == 0 })
+	w.Rows = slices.CompactFunc(w.Rows, func(a, b hbasemodel.Watch) bool { return sourceapi.CompareWatches(a, b) == 0 })
 	// A member that hangs has used up ctx, and ACLs that cannot be read would hide every row.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rightsTimeout)
 	defer cancel()
-	w.Rows = withhold(l.survey(ctx), &w.Telling, w.Rows, func(w sourceapi.Watch) string { return w.Path })
+	w.Rows = withhold(l.survey(ctx), &w.Completeness, w.Rows, func(w hbasemodel.Watch) string { return w.Path })
 	w.Total = len(w.Rows)
 	return w, nil
 }

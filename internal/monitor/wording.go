@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
@@ -59,10 +59,10 @@ func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment
 	parent, v := found.Cluster, l.public()
 	generation, w := v.model.Secrecy(parent).Generation, l.wordingOf(parent)
 	rights := v.survey(context.Background())
-	elsewhere, misses := rights.namesProtected(), Telling{}
+	elsewhere, misses := rights.namesProtected(), apitypes.Completeness{}
 	if x.Traffic != nil && len(found.Rows)+len(found.Pending) > 0 { // findings quote the paths that clients miss
 		x.Traffic = new(*x.Traffic)
-		x.Traffic.Misses = withhold(rights, &misses, x.Traffic.Misses, func(m sourceapi.Miss) string { return m.Path })
+		x.Traffic.Misses = withhold(rights, &misses, x.Traffic.Misses, func(m hbasemodel.Miss) string { return m.Path })
 	}
 	secret := generation > 0 || w != nil || misses.Hidden > 0 || slices.ContainsFunc(report.Raised, elsewhere)
 	if !v.visitor || !secret {

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
@@ -90,10 +91,10 @@ func (p *process) configuredName() string {
 
 // reporter returns a function that reports this server's state. That function is called often, so it never waits for
 // a disk.
-func (p *process) reporter() func() memberstatus.Member {
+func (p *process) reporter() func() membership.Member {
 	settings := p.Config.Shared()
 	weaknesses := secretWeaknesses(p.Config)
-	slow := newSample(10*time.Second, func() (m memberstatus.Member) {
+	slow := newSample(10*time.Second, func() (m membership.Member) {
 		m.SecretProblem = weaknesses()
 		if p.HBaseProblem != nil {
 			if err := p.HBaseProblem(); err != nil {
@@ -109,12 +110,12 @@ func (p *process) reporter() func() memberstatus.Member {
 			free, err := backend.Free(p.Config.DataDir) // a disk that fails is reported below
 			m.DiskFree = free
 			if err == nil && free == 0 { // DiskFree cannot say so, because 0 also means unknown
-				m.DiskProblem, m.Condition.Causes = "the disk has no space left", memberstatus.BadDisk|memberstatus.DiskFull
+				m.DiskProblem, m.Condition.Causes = "the disk has no space left", membership.BadDisk|membership.DiskFull
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
 			defer cancel()
 			d := p.server.Backend.Databases(ctx)[0]
-			m.Database = memberstatus.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
+			m.Database = membership.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
 		}
 		m.CertificateEnds = p.server.Backend.CertificateEnds()
 		if files := p.credentials.tls; files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
@@ -122,7 +123,7 @@ func (p *process) reporter() func() memberstatus.Member {
 		}
 		return m
 	})
-	return func() memberstatus.Member {
+	return func() membership.Member {
 		m, load := slow.get(), p.server.Load()
 		m.Since, m.Version, m.Settings = began, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
@@ -132,12 +133,12 @@ func (p *process) reporter() func() memberstatus.Member {
 		}
 		suspended, aside := p.server.Suspended(), p.server.Aside()
 		_, full := errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
-		c := m.Condition.Causes | memberstatus.Aside.If(aside != nil) | memberstatus.Full.If(full)
+		c := m.Condition.Causes | membership.Aside.If(aside != nil) | membership.Full.If(full)
 		switch {
 		case errors.Is(suspended, store.ErrNoSpace):
-			c |= memberstatus.NoLease
+			c |= membership.NoLease
 		case suspended != nil:
-			c, m.Problem = c|memberstatus.Suspended, "serves no clients: "+cmp.Or(p.server.Health(), suspended).Error()
+			c, m.Problem = c|membership.Suspended, "serves no clients: "+cmp.Or(p.server.Health(), suspended).Error()
 		case aside != nil:
 			m.Problem = "is slow: " + aside.Error()
 		}
@@ -149,17 +150,17 @@ func (p *process) reporter() func() memberstatus.Member {
 			m.HistoryProblem = "the history cannot be written: " + err.Error()
 		}
 		if err := p.portProblem.Load(); err != nil && !standby {
-			c, m.PortProblem = c|memberstatus.NoPort, portCause(*err)
+			c, m.PortProblem = c|membership.NoPort, portCause(*err)
 		}
 		if ready, verdict := p.server.Words().Health(); !ready {
-			explained := storage != nil || c.Has(memberstatus.NoPort) && p.server.Current() == nil
-			c, m.Unready = c|memberstatus.Unready|memberstatus.Unexplained.If(!explained)|memberstatus.Standby.If(standby), verdict
+			explained := storage != nil || c.Has(membership.NoPort) && p.server.Current() == nil
+			c, m.Unready = c|membership.Unready|membership.Unexplained.If(!explained)|membership.Standby.If(standby), verdict
 		}
 		m.AdminProblem, m.RestoredProblem = p.adminProblem(), p.leftover
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {
 				m.DiskProblem = strings.TrimPrefix(m.DiskProblem+", and "+d.Problem.Error(), ", and ")
-				c |= memberstatus.BadDisk | memberstatus.DiskFull.If(errors.Is(d.Problem, syscall.ENOSPC))
+				c |= membership.BadDisk | membership.DiskFull.If(errors.Is(d.Problem, syscall.ENOSPC))
 			}
 		}
 		m.Condition = memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: c}})

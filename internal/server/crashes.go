@@ -11,7 +11,6 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -28,7 +27,7 @@ type Detection struct {
 	// Off is the option that disables crash detection on this server, if any.
 	Off string `json:"off,omitempty"`
 	// Paused lists the wrong verdicts that have paused crash detection for their clusters.
-	Paused []sourceapi.Mistake `json:"paused"`
+	Paused []hbasemodel.Mistake `json:"paused"`
 }
 
 // CrashDetection asks a server for the state of crash detection.
@@ -38,9 +37,9 @@ func CrashDetection(ctx context.Context, server *backend.Manager) (Detection, er
 
 // ResumeCrashDetection resumes crash detection for a cluster, or for all clusters if cluster is empty. by identifies
 // the requester. It returns the wrong verdicts that had paused the detection.
-func ResumeCrashDetection(ctx context.Context, m *backend.Manager, cluster, by string) ([]sourceapi.Mistake, error) {
+func ResumeCrashDetection(ctx context.Context, m *backend.Manager, cluster, by string) ([]hbasemodel.Mistake, error) {
 	query := url.Values{"cluster": {cluster}, "by": {by}}
-	return order[[]sourceapi.Mistake](ctx, m, resumePath+"?"+query.Encode())
+	return order[[]hbasemodel.Mistake](ctx, m, resumePath+"?"+query.Encode())
 }
 
 // Expired is a server whose session an operator has ended.
@@ -68,7 +67,7 @@ func takeCrashOrders(s *instance.Instance, o config.Options) {
 		}
 		return d, nil
 	})
-	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]sourceapi.Mistake, error) {
+	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]hbasemodel.Mistake, error) {
 		settled, err := s.ResumeCrashDetection(ctx, znode.Path(asked.Get("cluster")), asked.Get("by"))
 		return shimsource.Mistakes(settled), err
 	})

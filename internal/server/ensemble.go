@@ -6,15 +6,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
 // ensembleOf returns what ZooKeeper's monitoring expects to hear about the quorum. embedded means that etcd runs in
 // this process.
-func ensembleOf(m *memberstatus.Membership, embedded bool) (e admin.Ensemble) {
+func ensembleOf(m *membership.Membership, embedded bool) (e admin.Ensemble) {
 	for _, member := range m.Members {
-		if member.Role != memberstatus.MemberLearner {
+		if member.Role != membership.MemberLearner {
 			e.Voters++
 		} else if member.Up {
 			e.Learners++

@@ -43,7 +43,7 @@ func (l *logins) Trials(ctx context.Context) []migrate.KerberosCheck {
 }
 
 // Clients implements migrate.Logins. What it cannot find out now is missing, because the move asks again.
-func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []sourceapi.RefusedLogin) {
+func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin) {
 	sessions, _ := l.own.Sessions(ctx)
 	l.census.AddSessions(ctx, sessions)
 	traffic, err := l.own.Traffic(ctx)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/access"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/migrate"
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
@@ -21,7 +21,7 @@ type progress struct {
 	server  *zkserver.Server
 	address string        // of the client port; empty without a plain one
 	via     access.Access // how the copy reached the ZooKeeper; zero without the option join
-	members func() *memberstatus.Membership
+	members func() *membership.Membership
 	waits   func() bool // for the client port
 	seen    atomic.Pointer[ensemble.Sighting]
 }
@@ -59,7 +59,7 @@ func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sig
 // last returns the result of the last look.
 func (p *progress) last() ensemble.Sighting { return *cmp.Or(p.seen.Load(), &ensemble.Sighting{}) }
 
-func (p *progress) stage(m *memberstatus.Membership) migrate.Stage {
+func (p *progress) stage(m *membership.Membership) migrate.Stage {
 	left := p.server.Left()
 	f := migrate.StageFacts{
 		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
@@ -84,12 +84,12 @@ func (p *progress) now(ctx context.Context) migrate.Stage {
 }
 
 // describe returns the stage for the API, or nil if no move is under way.
-func (p *progress) describe(m *memberstatus.Membership) *memberstatus.Move {
+func (p *progress) describe(m *membership.Membership) *membership.Move {
 	s := p.stage(m)
 	if s.State == migrate.Settled {
 		return nil
 	}
-	move := &memberstatus.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
+	move := &membership.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
 	if s.State == migrate.Contested {
 		move.Rivals = p.last().Running
 	}

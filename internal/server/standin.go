@@ -9,9 +9,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/instance"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
@@ -34,7 +34,7 @@ func StandIn(ctx context.Context, o config.Options) (end func() error, err error
 	}
 	alone := &progress{
 		server:  s.Server,
-		members: func() *memberstatus.Membership { return &memberstatus.Membership{} },
+		members: func() *membership.Membership { return &membership.Membership{} },
 		waits:   func() bool { return false },
 	}
 	takeOrders(s, &wayBack{

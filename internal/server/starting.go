@@ -13,9 +13,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/config"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
@@ -99,11 +99,11 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // startProblems returns the doctor's problem for the reason why a server does not serve yet.
 func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
-		own := memberstatus.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
-		own.Condition.Causes = memberstatus.Unready | memberstatus.Unexplained
-		return doctor.ExamineMembers(&memberstatus.Membership{Members: []memberstatus.Member{own}}, time.Now())
+		own := membership.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
+		own.Condition.Causes = membership.Unready | membership.Unexplained
+		return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 	}
-	lost := doctor.ExamineMembers(&memberstatus.Membership{Survives: -1}, time.Now())[0]
+	lost := doctor.ExamineMembers(&membership.Membership{Survives: -1}, time.Now())[0]
 	lost.Summary = "This member cannot start"
 	lost.Message = lost.Summary + ": " + reason.text + "."
 	return []doctor.Anomaly{lost}
@@ -111,9 +111,9 @@ func startProblems(reason waitReason) []doctor.Anomaly {
 
 // portProblems returns the doctor's problem if a client port is in use.
 func portProblems(taken error) []doctor.Anomaly {
-	own := memberstatus.Member{Name: "this member", Up: true}
+	own := membership.Member{Name: "this member", Up: true}
 	if taken != nil {
 		own.PortProblem = portCause(taken)
 	}
-	return doctor.ExamineMembers(&memberstatus.Membership{Members: []memberstatus.Member{own}}, time.Now())
+	return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 }

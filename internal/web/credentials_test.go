@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
@@ -47,15 +46,15 @@ func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Lookout, *Site) {
 		},
 		Census: &hbasemodel.Census{
 			At: time.Now(), Expires: time.Now().Add(time.Hour), Counts: hbasemodel.RegionCounts{Open: 5, Offline: 27},
-			Unavailable: symptom.RegionGroups{
+			Unavailable: hbasemodel.RegionGroups{
 				{
-					Table: "zz_offline", Fault: symptom.RegionClosed, Count: 27, Names: []string{"zz_region"},
+					Table: "zz_offline", Fault: hbasemodel.RegionClosed, Count: 27, Names: []string{"zz_region"},
 					Since: long,
 				},
 			},
 		},
-		Faults: []symptom.Fault{
-			{Server: apitest.RS1, Kind: symptom.ReadsFail, Table: "zz_fault", Since: long},
+		Faults: []hbasemodel.ServerFault{
+			{Server: apitest.RS1, Kind: hbasemodel.ReadsFail, Table: "zz_fault", Since: long},
 		},
 		FaultsOmitted: "hquorum's own read of table zz_omitted was denied",
 		LeftAlone:     map[string]string{"zz_unread": "a read might run the coprocessor zz_class"},

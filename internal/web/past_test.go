@@ -19,8 +19,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -160,7 +160,7 @@ func TestPast(t *testing.T) {
 		if err := json.Unmarshal(w.Body.Bytes(), &i); err != nil || i.Incident == nil {
 			t.Fatalf("got %d %s, %v; want an incident", w.Code, w.Body, err)
 		}
-		if !slices.ContainsFunc(i.Rows, func(h incident.Happening) bool {
+		if !slices.ContainsFunc(i.Rows, func(h apitypes.DescribedEvent) bool {
 			return h.Subject == "/hbase/rs" && h.Words == "Znode ACL changed" &&
 				strings.HasSuffix(h.By, "from in-process as digest:joe")
 		}) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 // agreeing returns the greetings of the voters that name the same leader as g, or like g none. g is among them if it
@@ -40,7 +40,7 @@ func (g *Greeting) QuorumFlush(others []Reply) time.Duration {
 	for _, voter := range g.agreeing(others) {
 		flushes = append(flushes, voter.Flush)
 		if voter == g || voter.ID == g.Leader {
-			if voter.Condition().Has(memberstatus.DatabaseLocked) {
+			if voter.Condition().Has(membership.DatabaseLocked) {
 				return 0
 			}
 			needed = max(needed, voter.Flush)

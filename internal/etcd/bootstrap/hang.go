@@ -1,15 +1,18 @@
 package bootstrap
 
-import "github.com/hquorum/hquorum/internal/memberstatus"
+import (
+	"github.com/hquorum/hquorum/api/membership"
+	"github.com/hquorum/hquorum/internal/memberstatus"
+)
 
 // Condition returns what the greeting alone says of the server.
-func (g *Greeting) Condition() memberstatus.Condition {
+func (g *Greeting) Condition() membership.Condition {
 	return memberstatus.Evaluate(memberstatus.Evidence{Flush: g.Flush, Locked: g.Locked})
 }
 
 // Hangs reports whether the server is fitness.Hung, and so no witness against anybody. It may wake up at any moment, so
 // nobody may count on its absence either.
-func (g *Greeting) Hangs() bool { return g.Condition().State == memberstatus.Hung }
+func (g *Greeting) Hangs() bool { return g.Condition().State == membership.Hung }
 
 // Lags reports whether the server has yet to apply writes that other has.
 func (g *Greeting) Lags(other *Greeting) bool {

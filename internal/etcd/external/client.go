@@ -16,10 +16,10 @@ import (
 	"go.uber.org/zap/zapcore"
 	"google.golang.org/grpc"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/etcd/verify"
 	"github.com/hquorum/hquorum/internal/etcd/zaplog"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -110,7 +110,7 @@ func (c *Client) startInventory() {
 }
 
 // Describe returns etcd as the last polls found it. It fills in Etcd and EtcdUnlisted, and Survives for etcd alone.
-func (c *Client) Describe() memberstatus.Membership {
+func (c *Client) Describe() membership.Membership {
 	c.startInventory()
 	return c.monitor.describe()
 }

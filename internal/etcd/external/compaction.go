@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 // compactionTime is how long etcd's size means little after a compaction, because that first rewrites pages.
@@ -22,7 +22,7 @@ const compactionTime = 2 * time.Second
 // judgeGrowth decides about a database in which hquorum's revisions take own bytes. A compaction drops everybody's
 // history, so it is due only if those bytes are many, and at least as many as are free. Otherwise, problem may say why
 // etcd's owner has to act.
-func judgeGrowth(d memberstatus.Database, own int64) (due bool, problem string) {
+func judgeGrowth(d membership.Database, own int64) (due bool, problem string) {
 	switch {
 	case d.QuotaAssumed:
 		return false, "etcd does not report its quota, which may be larger"
@@ -36,7 +36,7 @@ func judgeGrowth(d memberstatus.Database, own int64) (due bool, problem string) 
 
 // fullest returns the database that uses the largest part of its quota. Its Quota is 0 if no member tells both. A
 // member whose quota is assumed counts only if no other reports one.
-func (m *monitor) fullest() (fullest memberstatus.Database) {
+func (m *monitor) fullest() (fullest membership.Database) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	most := 0.0

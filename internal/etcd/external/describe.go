@@ -8,9 +8,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // describe returns a Membership with only the fields that are about etcd.
-func (m *monitor) describe() (all memberstatus.Membership) {
+func (m *monitor) describe() (all membership.Membership) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, r := time.Now(), callRoll(m.endpoints, m.members)
@@ -50,12 +50,12 @@ func (m *monitor) describe() (all memberstatus.Membership) {
 }
 
 // figuresOf returns what a member has last said about itself, unless it is silent.
-func (m *monitor) figuresOf(e *endpoint) (d memberstatus.EtcdMember) {
+func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	if e.silent {
 		return d
 	}
-	d = memberstatus.EtcdMember{
-		Role: memberstatus.MemberFollower, Version: e.status.GetVersion(), CertificateEnds: e.gauges.certificateEnds,
+	d = membership.EtcdMember{
+		Role: membership.MemberFollower, Version: e.status.GetVersion(), CertificateEnds: e.gauges.certificateEnds,
 		ReadMs: float64(e.latency.Microseconds()) / 1000, FlushMs: float64(e.gauges.flush.Microseconds()) / 1000,
 		Database: e.gauges.database(e.status, m.pd),
 	}
@@ -63,9 +63,9 @@ func (m *monitor) figuresOf(e *endpoint) (d memberstatus.EtcdMember) {
 	d.Database.Revisions, d.Database.KeptSince, d.Database.NeverCompacted = h.last-h.oldest, h.since, h.oldest == 1
 	d.Database.CompactionProblem = h.problem
 	if e == m.leader.Load() {
-		d.Role = memberstatus.MemberLeader
+		d.Role = membership.MemberLeader
 	} else if e.status.GetIsLearner() {
-		d.Role = memberstatus.MemberLearner
+		d.Role = membership.MemberLearner
 	}
 	if e.gauges.flush >= timeouts.Slow {
 		d.DiskProblem = "the disk is slow: a flush takes " + textfmt.Duration(e.gauges.flush)

@@ -13,7 +13,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 const (
@@ -114,8 +114,8 @@ func (g gauges) complete(s *pb.StatusResponse) {
 }
 
 // database describes a member's database. A negative quota means that etcd has none.
-func (g gauges) database(s *pb.StatusResponse, pd bool) memberstatus.Database {
-	d := memberstatus.Database{Size: s.GetDbSize(), InUse: s.GetDbSizeInUse(), Quota: cmp.Or(s.GetDbSizeQuota(), g.quota)}
+func (g gauges) database(s *pb.StatusResponse, pd bool) membership.Database {
+	d := membership.Database{Size: s.GetDbSize(), InUse: s.GetDbSizeInUse(), Quota: cmp.Or(s.GetDbSizeQuota(), g.quota)}
 	usual := int64(defaultQuota)
 	if pd {
 		usual = pdQuota

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -111,33 +110,33 @@ func (s *Source) watches(ctx context.Context, count func() zkserver.Watches) (*h
 }
 
 // Traffic implements sourceapi.TrafficRecorder, of the clients of this server.
-func (s *Source) Traffic(ctx context.Context) (*sourceapi.Traffic, error) {
+func (s *Source) Traffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	seen := s.server.Traffic()
-	t := &sourceapi.Traffic{
-		Misses: []sourceapi.Miss{}, Refused: []sourceapi.Refusal{}, Openings: []sourceapi.AddressCount{},
+	t := &hbasemodel.Traffic{
+		Misses: []hbasemodel.Miss{}, Refused: []hbasemodel.Refusal{}, Openings: []hbasemodel.AddressCount{},
 	}
 	for _, m := range seen.Misses {
-		t.Misses = append(t.Misses, sourceapi.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count,
+		t.Misses = append(t.Misses, hbasemodel.Miss{Path: string(m.Path), Address: m.Address, Count: m.Count,
 			Last: m.Last})
 	}
 	for _, r := range seen.Refused {
-		t.Refused = append(t.Refused, sourceapi.Refusal{
+		t.Refused = append(t.Refused, hbasemodel.Refusal{
 			Session: hbasemodel.SessionID(r.Session), Address: r.Address, Count: r.Count, Last: r.Last,
 		})
 	}
 	for _, o := range seen.Openings {
-		t.Openings = append(t.Openings, sourceapi.AddressCount{Address: o.Address, Count: o.Count})
+		t.Openings = append(t.Openings, hbasemodel.AddressCount{Address: o.Address, Count: o.Count})
 	}
 	for _, r := range seen.Rejections {
-		t.Rejections = append(t.Rejections, sourceapi.Rejection{
+		t.Rejections = append(t.Rejections, hbasemodel.Rejection{
 			Session: hbasemodel.SessionID(r.Session), Cause: r.Cause, Why: r.Why, Remedy: r.Remedy, Last: r.Last,
 		})
 	}
 	for _, r := range seen.Logins {
-		t.Logins = append(t.Logins, sourceapi.RefusedLogin{
+		t.Logins = append(t.Logins, hbasemodel.RefusedLogin{
 			Address: r.Address, Session: hbasemodel.SessionID(r.Session), Anonymous: r.Anonymous,
 			Count: r.Count, Why: r.Why, First: r.First, Last: r.Last,
 		})
@@ -147,10 +146,10 @@ func (s *Source) Traffic(ctx context.Context) (*sourceapi.Traffic, error) {
 }
 
 // Mistakes translates those of a server. The result is not nil.
-func Mistakes(all []zkserver.Mistake) []sourceapi.Mistake {
-	list := []sourceapi.Mistake{}
+func Mistakes(all []zkserver.Mistake) []hbasemodel.Mistake {
+	list := []hbasemodel.Mistake{}
 	for _, m := range all {
-		list = append(list, sourceapi.Mistake{
+		list = append(list, hbasemodel.Mistake{
 			Cluster: string(m.Cluster), Server: m.Port, Session: hbasemodel.SessionID(m.Session), Returned: m.Returned,
 		})
 	}

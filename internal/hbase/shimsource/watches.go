@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/zkserver/watch"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -15,21 +14,21 @@ var watchKinds = map[watch.Kind]string{
 }
 
 // ListWatches implements sourceapi.WatchLister.
-func (s *Source) ListWatches(ctx context.Context, f sourceapi.WatchFilter) ([]sourceapi.Watch, error) {
+func (s *Source) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
 	if err := cmp.Or(f.Validate(), s.health(ctx)); err != nil {
-		return nil, err
+		return hbasemodel.WatchList{}, err
 	}
 	var sessions []znode.SessionID
 	for _, id := range f.Sessions {
 		sessions = append(sessions, znode.SessionID(id))
 	}
-	var all []sourceapi.Watch
+	var all []hbasemodel.Watch
 	for _, w := range s.server.ListWatches(sessions, znode.Path(f.Path)) {
-		row := sourceapi.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
+		row := hbasemodel.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
 		for _, k := range w.Kinds {
 			row.Kinds = append(row.Kinds, watchKinds[k])
 		}
 		all = append(all, row)
 	}
-	return all, nil
+	return hbasemodel.WatchList{Rows: all}, nil
 }

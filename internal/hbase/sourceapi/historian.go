@@ -25,21 +25,9 @@ type Changed struct {
 	Since time.Time
 }
 
-// ChangeKind says what was changed.
-type ChangeKind string
-
-// The kinds.
-const (
-	ZnodeCreated ChangeKind = "created"
-	ZnodeDeleted ChangeKind = "deleted"
-	// DataSet means that the data was written, though it may be the same as before.
-	DataSet ChangeKind = "data"
-	ACLSet  ChangeKind = "acl"
-)
-
 // Change is what a transaction did to a znode.
 type Change struct {
-	Kind ChangeKind
+	Kind hbasemodel.ChangeKind
 	Time time.Time
 	Zxid int64
 	// Session is the session that requested the change, or 0 if the quorum made it by itself.

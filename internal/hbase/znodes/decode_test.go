@@ -52,7 +52,7 @@ func TestForms(t *testing.T) {
 		{"rs/h,1,2", "\xff\x00\x00", payload.FormUnknown, nil, payload.ErrFrame,
 			"payload: broken frame: 3 bytes, its head has 5 (3 bytes)"},
 		{"table/t", seal("PBUF\x08\x09"), payload.FormPBUF, payload.Table{State: 9}, nil, "table t 9"},
-		{"replication/peers/1", seal("zk:2181:/hbase"), payload.FormLegacy, Peer{ClusterKey: "zk:2181:/hbase"}, nil,
+		{"replication/peers/1", seal("zk:2181:/hbase"), payload.FormLegacy, payload.PeerConfig{ClusterKey: "zk:2181:/hbase"}, nil,
 			"peer 1 to zk:2181:/hbase"},
 		{"replication/peers/1/tableCFs", seal("t1:a,b;t2"), payload.FormText, PeerTables{"t1:a,b;t2"}, nil,
 			"tables of the peer: t1:a,b;t2"},

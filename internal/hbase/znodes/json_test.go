@@ -37,10 +37,10 @@ func TestMessagesAsJSON(t *testing.T) {
 }
 
 func TestPeerAsJSON(t *testing.T) {
-	peer := Peer{
+	peer := payload.PeerConfig{
 		ClusterKey: "zk:2181:/x", Configuration: []payload.Pair{{Name: "password", Value: "hush"}}, Serial: true,
-		Data: []BytesPair{{First: []byte("k\x00"), Second: []byte("hush")}}, Unknown: []byte("hush"),
-		Tables: []TableFamilies{{payload.TableName{Namespace: "ns", Qualifier: "t"}, []string{"f"}}},
+		Data: []payload.BytesPair{{First: []byte("k\x00"), Second: []byte("hush")}}, Unknown: []byte("hush"),
+		Tables: []payload.TableFamilies{{payload.TableName{Namespace: "ns", Qualifier: "t"}, []string{"f"}}},
 	}
 	const want = `{"clusterKey":"zk:2181:/x","tables":[{"table":"ns:t","families":["f"]}],"serial":true,` +
 		`"configurationKeys":["password"],"dataKeys":["k\\x00"]}`

@@ -92,14 +92,14 @@ func TestMessages(t *testing.T) {
 		},
 		"replication/peers/full": {
 			KindPeer,
-			Peer{
+			payload.PeerConfig{
 				ClusterKey: "zk1,zk2:2181:/hbase", Endpoint: "org.example.Endpoint",
-				Data:          []BytesPair{{[]byte("k\x00"), []byte("v")}},
+				Data:          []payload.BytesPair{{[]byte("k\x00"), []byte("v")}},
 				Configuration: []payload.Pair{{Name: "hbase.x", Value: "y", Unknown: nil}},
-				Tables: []TableFamilies{{payload.TableName{Namespace: "default", Qualifier: "t1"},
+				Tables: []payload.TableFamilies{{payload.TableName{Namespace: "default", Qualifier: "t1"},
 					[]string{"cf1", "cf2"}}, {payload.TableName{Namespace: "ns", Qualifier: "t2"}, nil}},
 				Namespaces: []string{"ns3"}, Bandwidth: 1048576, ReplicateAll: &no,
-				ExcludeTables: []TableFamilies{{payload.TableName{Namespace: "ns4", Qualifier: "t4"},
+				ExcludeTables: []payload.TableFamilies{{payload.TableName{Namespace: "ns4", Qualifier: "t4"},
 					[]string{"f"}}},
 				ExcludeNamespaces: []string{"ns5"}, Serial: true, RemoteWALDir: "hdfs://x/y",
 			},

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -98,7 +97,7 @@ func mismatches(x *examination) {
 }
 
 // wrongParent splits the path that a client has missed. root is empty unless it is a parent without a cluster.
-func (x *examination) wrongParent(m sourceapi.Miss) (root, name string) {
+func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
 	at := strings.LastIndexByte(m.Path, '/')
 	root, name = m.Path[:max(at, 0)], m.Path[at+1:]
 	if slices.Contains(x.Parents, root) || root == x.parent {
@@ -109,7 +108,7 @@ func (x *examination) wrongParent(m sourceapi.Miss) (root, name string) {
 
 // strayServer returns a client that has looked for a master under a wrong parent, from about a time on, or nil. That is
 // all that the quorum sees of a region server with that parent.
-func (x *examination) strayServer(since time.Time) *sourceapi.Miss {
+func (x *examination) strayServer(since time.Time) *hbasemodel.Miss {
 	if x.Traffic == nil {
 		return nil
 	}

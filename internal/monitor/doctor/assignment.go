@@ -8,7 +8,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -98,8 +97,8 @@ func assignment(t Thresholds) []Rule {
 // probedMaster returns the last answer of the master that is active now, or nil.
 func (x *examination) probedMaster() *hbasemodel.MasterProbe {
 	active, m := x.Snapshot.Masters.Active, x.probes.Master
-	isActive := func(f symptom.ProbeFailure) bool { return active != nil && f.Server == active.Server }
-	if slices.ContainsFunc(x.failures(symptom.FailureSkipped), isActive) {
+	isActive := func(f hbasemodel.ProbeFailure) bool { return active != nil && f.Server == active.Server }
+	if slices.ContainsFunc(x.failures(hbasemodel.FailureSkipped), isActive) {
 		x.skip("", x.uncalled())
 		x.lacked |= masterAnswer
 		return nil
@@ -120,7 +119,7 @@ func (x *examination) readyMaster() *hbasemodel.MasterProbe {
 }
 
 // awaitedByMaster reports whether a master needs a region to finish its initialization.
-func awaitedByMaster(r symptom.Region) bool {
+func awaitedByMaster(r hbasemodel.ProbedRegion) bool {
 	return r.Table == metaTable || r.Table == "hbase:namespace"
 }
 
@@ -205,7 +204,7 @@ func (x *examination) adviceByLog() string {
 		return ""
 	}
 	for _, g := range x.probes.Census.Unavailable {
-		if g.Fault == symptom.RegionOnDeadServer && awaitedByMaster(symptom.Region{Table: g.Table}) {
+		if g.Fault == hbasemodel.RegionOnDeadServer && awaitedByMaster(hbasemodel.ProbedRegion{Table: g.Table}) {
 			return fmt.Sprintf("The master may still be recovering the server of %s, so look in its log. Only if that "+
 				"says \"%s has no matching ServerCrashProcedure\", %s", g.Table, g.Server, x.recoverForMaster(g.Server))
 		}
@@ -214,7 +213,7 @@ func (x *examination) adviceByLog() string {
 }
 
 // regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. It counts more by table.
-func regionNames(regions []symptom.Region, state bool) string {
+func regionNames(regions []hbasemodel.ProbedRegion, state bool) string {
 	var names []string
 	if len(regions) > 2 {
 		byTable := map[string]int{}
@@ -240,7 +239,7 @@ func stuckRegions(x *examination) {
 		return
 	}
 	f := finding{subject: "regions in transition", merged: true}
-	var stuck []symptom.Region
+	var stuck []hbasemodel.ProbedRegion
 	for _, r := range m.Transitions { // the oldest first
 		if m.At.Sub(r.Since) < x.t.Transition {
 			break
@@ -265,7 +264,7 @@ func stuckRegions(x *examination) {
 // atRest reports whether a region that the master lists as in transition is neither opening nor closing. An open one
 // waits for its turn. Since HBASE-28158, the master also lists regions that need no server, if their last one is dead.
 // A5 reports a closed region that should be open.
-func (x *examination) atRest(r symptom.Region) bool {
+func (x *examination) atRest(r hbasemodel.ProbedRegion) bool {
 	switch r.State {
 	case payload.RegionOpen.String(), payload.RegionClosed.String(), payload.RegionSplit.String(),
 		payload.RegionMerged.String():
@@ -282,7 +281,7 @@ func strayRegions(x *examination) {
 		return
 	}
 	x.readRegions("some regions")
-	byServer := map[payload.ServerName][]symptom.Region{}
+	byServer := map[payload.ServerName][]hbasemodel.ProbedRegion{}
 	for _, r := range x.probes.Strays {
 		if x.wants(r.Table, r.Server.String()) {
 			byServer[r.Server] = append(byServer[r.Server], r)

@@ -7,10 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -20,7 +19,7 @@ type Case struct {
 	Snapshot *hbasemodel.Snapshot
 	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
 	// Traffic.
-	Members *memberstatus.Membership
+	Members *membership.Membership
 	// Events are the cluster's, those that Remembers says yes to, of the last
 	// Memory.
 	Events []hbasemodel.Event
@@ -32,7 +31,7 @@ type Case struct {
 	// did not; Untold says why. Of the sessions the roles are filled in.
 	Sessions []*hbasemodel.Session
 	Watches  *hbasemodel.Watches
-	Traffic  *sourceapi.Traffic
+	Traffic  *hbasemodel.Traffic
 	Asked    time.Time
 	Untold   Untold
 	// Silence lists the findings that do not count. See CheckSilence.

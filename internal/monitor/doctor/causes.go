@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -48,7 +47,7 @@ var links = []link{
 	{"R6", []string{"A5"}, carriesMeta},
 	{"R11", []string{"A5"}, carriesMeta},
 	{"C5", []string{"C1"}, func(x *examination, _, effect Anomaly) bool {
-		hung := func(h symptom.HungWrites) bool { return names(effect, h.Server.String()) }
+		hung := func(h hbasemodel.HungWrites) bool { return names(effect, h.Server.String()) }
 		return slices.ContainsFunc(x.probes.Hung, hung)
 	}},
 	// These see the same stuck region or recovery from other sides.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // answer sets the cluster's probes. The master is ready, unless change says otherwise.
@@ -22,9 +21,9 @@ func answers(change func(*hbasemodel.Probes)) func(*cluster) {
 	return func(p *cluster) { p.answer(change) }
 }
 
-func fails(s payload.ServerName, kind symptom.FailureKind) func(*cluster) {
+func fails(s payload.ServerName, kind hbasemodel.FailureKind) func(*cluster) {
 	return answers(func(p *hbasemodel.Probes) {
-		p.Failures = []symptom.ProbeFailure{{Server: s, Kind: kind, Detail: "how"}}
+		p.Failures = []hbasemodel.ProbeFailure{{Server: s, Kind: kind, Detail: "how"}}
 	})
 }
 
@@ -52,7 +51,7 @@ var probedAilments = []ailment{
 		rule: "A1", how: "hbase:meta does not open",
 		cause: answers(func(p *hbasemodel.Probes) {
 			p.Master.Readiness.State = hbasemodel.MasterInitializing
-			p.Master.Transitions = []symptom.Region{{Table: "hbase:meta", Encoded: "1588230740", State: "OPENING"}}
+			p.Master.Transitions = []hbasemodel.ProbedRegion{{Table: "hbase:meta", Encoded: "1588230740", State: "OPENING"}}
 		}),
 		subject: active.String(), says: []string{"waits for hbase:meta (region 1588230740), which is OPENING"},
 		cure: func(p *cluster) { p.vanish("master"); p.join("master", backup, backupSession) },
@@ -60,7 +59,7 @@ var probedAilments = []ailment{
 	{
 		rule: "A2", how: "a system table",
 		cause: answers(func(p *hbasemodel.Probes) {
-			p.Master.Transitions = []symptom.Region{
+			p.Master.Transitions = []hbasemodel.ProbedRegion{
 				{Table: "hbase:acl", Encoded: "a", State: "OPENING", Since: start},
 				{Table: "t", Encoded: "b", State: "OPENING", Since: p.Master.At.Add(-time.Second)},
 			}
@@ -70,12 +69,12 @@ var probedAilments = []ailment{
 		cure: answersWell,
 	},
 	{
-		rule: "C1", how: "a region server", cause: fails(rs[1], symptom.FailureSilent),
+		rule: "C1", how: "a region server", cause: fails(rs[1], hbasemodel.FailureSilent),
 		subject: rs[1].String(), says: []string{"Region server 10.0.0.2:16020 holds its session, but how."},
 		cure: func(p *cluster) { p.vanish("rs/" + rs[1].String()) },
 	},
 	{
-		rule: "C1", how: "a backup master", cause: fails(backup, symptom.FailureSilent),
+		rule: "C1", how: "a backup master", cause: fails(backup, hbasemodel.FailureSilent),
 		severity: Warning, subject: backup.String(), says: []string{"Backup master"}, cure: answersWell,
 	},
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
@@ -233,7 +232,7 @@ var serverAilments = []ailment{
 	{
 		rule: "R10", how: "a server comes back",
 		cause: func(p *cluster) {
-			p.traffic.Mistakes = []sourceapi.Mistake{
+			p.traffic.Mistakes = []hbasemodel.Mistake{
 				{Cluster: "/hbase", Server: "b.example:16020", Session: 0x77, Returned: p.now},
 				{Cluster: "/other", Server: "c.example:16020", Session: 0x78, Returned: p.now},
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
@@ -198,7 +197,7 @@ var otherAilments = []ailment{
 	{
 		rule: "Z1", how: "another parent",
 		cause: func(p *cluster) {
-			p.traffic.Misses = []sourceapi.Miss{
+			p.traffic.Misses = []hbasemodel.Miss{
 				{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 2, Last: p.now},
 				{Path: "/hbase-unsecure/meta-region-server", Address: "10.0.0.8", Count: 1, Last: p.now},
 			}
@@ -210,7 +209,7 @@ var otherAilments = []ailment{
 		rule: "Z1", how: "a peer without a cluster",
 		cause: func(p *cluster) {
 			p.put("replication/peers/1", []byte("zk:2181:/standby"))
-			p.traffic.Misses = []sourceapi.Miss{{Path: "/standby/hbaseid", Address: "10.0.0.9", Count: 2, Last: p.now}}
+			p.traffic.Misses = []hbasemodel.Miss{{Path: "/standby/hbaseid", Address: "10.0.0.9", Count: 2, Last: p.now}}
 		},
 		subject: "/standby", says: []string{"Peer 1 names it: zk:2181:/standby."},
 		cure: func(p *cluster) { p.traffic.Misses = nil },

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
@@ -34,7 +33,7 @@ type cluster struct {
 	others    []hbasemodel.Session
 	changes   map[int64]func(*hbasemodel.Session)
 	watches   *hbasemodel.Watches
-	traffic   *sourceapi.Traffic
+	traffic   *hbasemodel.Traffic
 	// untold: the quorum tells nothing but znodes.
 	untold bool
 }
@@ -43,7 +42,7 @@ func newCluster(t testing.TB) *cluster {
 	p := &cluster{
 		t: t, now: start, nodes: map[string]hbasemodel.Znode{}, addresses: map[int64]string{},
 		about:   hbasemodel.About{Kind: "hquorum", MaxClientCnxns: 60, MaxBuffer: 0xfffff, KeepsDepartures: true},
-		changes: map[int64]func(*hbasemodel.Session){}, watches: &hbasemodel.Watches{}, traffic: &sourceapi.Traffic{},
+		changes: map[int64]func(*hbasemodel.Session){}, watches: &hbasemodel.Watches{}, traffic: &hbasemodel.Traffic{},
 		examiner: NewExaminer(DefaultThresholds()),
 	}
 	p.m = hbasemodel.New(hbasemodel.Options{Now: func() time.Time { return p.now }})

@@ -30,18 +30,17 @@ const (
 type Rule struct {
 	// ID is short and stays, such as "M1"; Name says it in words, such as
 	// "master-znode-deleted-by-other".
-	ID   string `json:"id"`
-	Name string `json:"name"`
+	ID   string
+	Name string
 	// Severity is that of most findings; some are milder or worse.
-	Severity Severity `json:"severity" enum:"critical,warning,info"`
+	Severity Severity
 	// When says under which conditions the rule fires.
-	When string `json:"when,omitempty"`
+	When string
 	// Explanation says why it matters and what HBase does, Advice what to do.
-	Explanation string `json:"explanation"`
-	Advice      string `json:"advice"`
-	// For is how long the condition must hold, ForMs the same in milliseconds.
-	For   time.Duration `json:"-"`
-	ForMs int64         `json:"forMs"`
+	Explanation string
+	Advice      string
+	// For is how long the condition must hold.
+	For   time.Duration
 
 	outage causality
 	look   *look
@@ -56,3 +55,14 @@ const (
 	// cannotCause means that it is a risk, a symptom, or the trouble of one client or feature.
 	cannotCause
 )
+
+// AllRules describes the rules about a cluster, followed by those about the quorum itself.
+func AllRules() (all []doctor.Rule) {
+	for _, r := range append(Rules(), MemberRules()...) {
+		all = append(all, doctor.Rule{
+			ID: r.ID, Name: r.Name, Severity: r.Severity, When: r.When, Explanation: r.Explanation, Advice: r.Advice,
+			ForMs: r.For.Milliseconds(),
+		})
+	}
+	return all
+}

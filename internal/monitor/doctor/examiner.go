@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // look is how to look for what a Rule says.
@@ -27,18 +29,10 @@ type look struct {
 
 // table gives all rules, by their families.
 func table(t Thresholds) []Rule {
-	return withMillis(slices.Concat(
+	return slices.Concat(
 		masters(t), regionServers(t), assignment(t), reachability(t), faults(), metaAndTables(t), splitting(t),
 		replication(t), bounds(t), locks(t), access(t),
-	))
-}
-
-// withMillis fills in the rules' ForMs.
-func withMillis(all []Rule) []Rule {
-	for i := range all {
-		all[i].ForMs = all[i].For.Milliseconds()
-	}
-	return all
+	)
 }
 
 // Rules gives all rules with the default thresholds. Advice says $PARENT where an
@@ -58,7 +52,7 @@ func CanCauseOutage(id string) bool {
 // host:port, a table, a cluster's parent, or the Subject of an anomaly.
 func CheckSilence(entries []string) error {
 	for _, entry := range SilenceEntries(entries) {
-		named := func(r Rule) bool { return SilencedBy([]string{entry}, r.ID, r.Name) != nil }
+		named := func(r doctor.Rule) bool { return SilencedBy([]string{entry}, r.ID, r.Name) != nil }
 		if !slices.ContainsFunc(AllRules(), named) || strings.HasSuffix(entry, "=") {
 			return fmt.Errorf("%q is not RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE: "+
 				"hquorum doctor --rules lists the rules", entry)

@@ -26,9 +26,6 @@ func TestRules(t *testing.T) {
 		if !name.MatchString(r.Name) || len(r.Explanation) < 80 || len(r.Advice) < 40 || r.Severity.Rank() == 2 && r.Severity != Info {
 			t.Errorf("got %+v; want a name like no-master, a severity, 80 bytes of explanation and 40 of advice", r)
 		}
-		if r.ForMs != r.For.Milliseconds() {
-			t.Errorf("%s holds for %s and %d ms", r.ID, r.For, r.ForMs)
-		}
 	}
 	const want = "M1 M2 M3 M4 M5 M6 M7 M8 M9 R1 R2 R3 R4 R5 R6 R7 R8 R9 R10 R11 R12 R13 A1 A2 A3 A4 A5 A6 A7 " +
 		"C1 C2 C3 C4 C5 C6 C7 C8 C9 C10 T1 T2 T3 T4 T5 T6 T7 D1 S1 S2 P1 P2 P3 P4 P5 P6 P7 B1 B2 B3 B4 L1 L2 L3 " +
@@ -38,8 +35,17 @@ func TestRules(t *testing.T) {
 	}
 }
 
+func TestDescriptionsHaveTheDelayInMilliseconds(t *testing.T) {
+	described := AllRules()
+	for i, r := range append(Rules(), MemberRules()...) {
+		if got := described[i].ForMs; got != r.For.Milliseconds() {
+			t.Errorf("%s: got %d ms; want %s", r.ID, got, r.For)
+		}
+	}
+}
+
 func TestRulesSayWhetherTheyCauseOutages(t *testing.T) {
-	for _, r := range AllRules() {
+	for _, r := range append(Rules(), MemberRules()...) {
 		explains := slices.ContainsFunc(links, func(l link) bool { return l.cause == r.ID })
 		switch {
 		case r.outage == 0:

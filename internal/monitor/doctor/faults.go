@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // faults returns the rules for region servers that answer, but fail their clients.
 func faults() []Rule {
 	needsCounters := " This needs " + textfmt.CountersOption() + "."
-	check := func(kinds ...symptom.FaultKind) *look {
+	check := func(kinds ...hbasemodel.FaultKind) *look {
 		return &look{needs: probes, repaired: true, check: func(x *examination) { x.reportFaults(kinds) }}
 	}
 	return []Rule{
@@ -25,7 +25,7 @@ func faults() []Rule {
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks.",
-			look: check(symptom.ReadsFail, symptom.ScansBreak, symptom.BadFile),
+			look: check(hbasemodel.ReadsFail, hbasemodel.ScansBreak, hbasemodel.BadFile),
 		},
 		{
 			ID: "C7", Name: "writes-rejected", Severity: Warning, outage: cannotCause,
@@ -35,7 +35,7 @@ func faults() []Rule {
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
 				"the region. Flushes wait for compactions, so check that these are turned on and keep up.",
-			look: check(symptom.TooBusy, symptom.OverQuota),
+			look: check(hbasemodel.TooBusy, hbasemodel.OverQuota),
 		},
 		{
 			ID: "C8", Name: "scans-wait", Severity: Warning, outage: cannotCause,
@@ -43,7 +43,7 @@ func faults() []Rule {
 			Explanation: "The handlers that the server reserves for scans are all busy. Gets and puts have their own.",
 			Advice: "Find the job among the RPC tasks in the server's web UI, and let it run fewer scans at once. " +
 				"Or raise hbase.ipc.server.callqueue.scan.ratio.",
-			look: check(symptom.ScansWait),
+			look: check(hbasemodel.ScansWait),
 		},
 		{
 			ID: "C9", Name: "calls-fail", Severity: Info, outage: cannotCause,
@@ -52,7 +52,7 @@ func faults() []Rule {
 				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
 			Advice: "Look in your clients' logs. The server logs each failed call if you set " +
 				"org.apache.hadoop.hbase.ipc.RpcServer to DEBUG.",
-			look: check(symptom.CallsFail),
+			look: check(hbasemodel.CallsFail),
 		},
 		{
 			ID: "C10", Name: "server-slow", Severity: Warning, outage: canCause,
@@ -62,20 +62,20 @@ func faults() []Rule {
 				"Clients probably wait just as long.",
 			Advice: "Search the server's log for \"Detected pause\" and \"responseTooSlow\", and check its heap and " +
 				"swap. If all servers are slow, check HDFS, and hquorum's own machine and network.",
-			look: check(symptom.CallsSlow),
+			look: check(hbasemodel.CallsSlow),
 		},
 	}
 }
 
 // reportFaults makes one finding for each kind and table.
-func (x *examination) reportFaults(kinds []symptom.FaultKind) {
-	groups, perServer := map[string][]symptom.Fault{}, map[payload.ServerName]int{}
+func (x *examination) reportFaults(kinds []hbasemodel.FaultKind) {
+	groups, perServer := map[string][]hbasemodel.ServerFault{}, map[payload.ServerName]int{}
 	for _, f := range x.probes.Faults {
 		perServer[f.Server]++
 	}
 	for _, f := range x.probes.Faults {
 		subject := cmp.Or(f.Table, string(f.Kind))
-		explained := f.Kind == symptom.CallsFail && perServer[f.Server] > 1
+		explained := f.Kind == hbasemodel.CallsFail && perServer[f.Server] > 1
 		if slices.Contains(kinds, f.Kind) && !explained && x.lives(f.Server) &&
 			x.wants(f.Server.String(), subject) {
 			groups[subject] = append(groups[subject], f)
@@ -89,8 +89,8 @@ func (x *examination) reportFaults(kinds []symptom.FaultKind) {
 }
 
 // describeFaults words faults of one kind and table.
-func describeFaults(group []symptom.Fault) finding {
-	first := slices.MinFunc(group, func(a, b symptom.Fault) int { return a.Since.Compare(b.Since) })
+func describeFaults(group []hbasemodel.ServerFault) finding {
+	first := slices.MinFunc(group, func(a, b hbasemodel.ServerFault) int { return a.Since.Compare(b.Since) })
 	f, where := finding{since: first.Since}, first.Server.Address()
 	if len(group) > 1 {
 		var servers []string
@@ -100,25 +100,25 @@ func describeFaults(group []symptom.Fault) finding {
 		where, f.detail = count(len(group), "server", "servers"), " They are "+some(servers)+"."
 	}
 	switch first.Kind {
-	case symptom.ReadsFail:
+	case hbasemodel.ReadsFail:
 		f.summary = fmt.Sprintf("Reads of table %s fail with %s on %s", first.Table, first.Exception, where)
 		f.detail += " One such region is " + first.Region + "."
-	case symptom.ScansBreak:
+	case hbasemodel.ScansBreak:
 		f.summary, f.severity = "Scans keep failing with ScannerResetException on "+where, Warning
-	case symptom.BadFile:
+	case hbasemodel.BadFile:
 		f.summary, f.severity = "Reads keep finding wrong checksums in an HFile on "+where, Warning
 		f.advice = "Search the server's log for \"checksum verification failed\", and run `hdfs fsck` on that file."
-	case symptom.TooBusy:
+	case hbasemodel.TooBusy:
 		f.summary = "Writes are rejected with RegionTooBusyException on " + where
-	case symptom.OverQuota:
+	case hbasemodel.OverQuota:
 		f.summary = fmt.Sprintf("Table %s exceeds its space quota, so puts get SpaceLimitingException on %s",
 			first.Table, where)
 		f.advice = "Run `list_quota_snapshots` in the HBase shell. Raise the limit with `set_quota`, or free space."
-	case symptom.ScansWait:
+	case hbasemodel.ScansWait:
 		f.summary = "Scans wait for a handler on " + where
-	case symptom.CallsSlow:
+	case hbasemodel.CallsSlow:
 		f.summary = "Calls keep taking more than a second on " + where
-	case symptom.CallsFail:
+	case hbasemodel.CallsFail:
 		f.summary = "Some calls keep failing on " + where
 	}
 	return f

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -116,7 +115,7 @@ func TestNothingWrong(t *testing.T) {
 			p.addresses[50] = "10.0.0.50:1"
 		}},
 		{"M5", "a client comes back", func(p *cluster) {
-			p.traffic.Refused = []sourceapi.Refusal{{Session: 7, Address: "10.0.0.101:2", Count: 1, Last: p.now}}
+			p.traffic.Refused = []hbasemodel.Refusal{{Session: 7, Address: "10.0.0.101:2", Count: 1, Last: p.now}}
 		}},
 		{"M6", "two elections", func(p *cluster) {
 			for i := range int64(2) {
@@ -187,10 +186,10 @@ func TestNothingWrong(t *testing.T) {
 			}
 		}},
 		{"Z1", "a leader is elected below another znode", func(p *cluster) {
-			p.traffic.Misses = []sourceapi.Miss{{Path: "/app/master", Address: "10.0.0.9", Count: 9, Last: p.now}}
+			p.traffic.Misses = []hbasemodel.Miss{{Path: "/app/master", Address: "10.0.0.9", Count: 9, Last: p.now}}
 		}},
 		{"Z1", "of a cluster that is there", func(p *cluster) {
-			p.traffic.Misses = []sourceapi.Miss{
+			p.traffic.Misses = []hbasemodel.Miss{
 				{Path: "/hbase/meta-region-server", Address: "10.0.0.9", Count: 9, Last: p.now},
 				{Path: "/master", Address: "10.0.0.9", Count: 9, Last: p.now},
 			}

@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -32,7 +31,7 @@ var loginRules = []Rule{
 		Explanation: "The member serves its clients, but cannot check HBase's servers and regions.",
 		Advice: "Repair the file that the message names. hquorum reads a keytab again by itself. After any other " +
 			"repair, restart the member.",
-		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.CredentialsProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.CredentialsProblem })),
 	},
 }
 
@@ -44,11 +43,11 @@ func refusedClients(x *examination) {
 }
 
 // refusedLogins returns the recent refusals that are worth reporting.
-func (x *examination) refusedLogins() []sourceapi.RefusedLogin {
+func (x *examination) refusedLogins() []hbasemodel.RefusedLogin {
 	if x.Traffic == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(x.Traffic.Logins), func(r sourceapi.RefusedLogin) bool {
+	return slices.DeleteFunc(slices.Clone(x.Traffic.Logins), func(r hbasemodel.RefusedLogin) bool {
 		return !x.recent(r.Last, rejectionAge) || serverstate.Casual(r) || !x.wants(r.Address)
 	})
 }
@@ -57,7 +56,7 @@ func (x *examination) refusedLogins() []sourceapi.RefusedLogin {
 func refusedServers(x *examination) {
 	down := slices.Concat(x.down, serverstate.MissingMasters(x.Snapshot, x.Now))
 	var names []string
-	var theirs []sourceapi.RefusedLogin
+	var theirs []hbasemodel.RefusedLogin
 	for _, r := range x.Traffic.Logins {
 		if victims := x.victims(r, down); len(victims) > 0 && x.wants(append(victims, r.Address)...) {
 			names, theirs = append(names, victims...), append(theirs, r)
@@ -67,14 +66,14 @@ func refusedServers(x *examination) {
 		return
 	}
 	slices.Sort(names)
-	others := slices.DeleteFunc(x.refusedLogins(), func(r sourceapi.RefusedLogin) bool {
+	others := slices.DeleteFunc(x.refusedLogins(), func(r hbasemodel.RefusedLogin) bool {
 		return slices.Contains(theirs, r)
 	})
 	x.add(loginFinding(append(others, theirs...), theirs, ", and so locked out "+some(slices.Compact(names))))
 }
 
 // victims returns the servers that are down because of a refusal, and the one whose session it is about to end.
-func (x *examination) victims(r sourceapi.RefusedLogin, down []*hbasemodel.Leaver) (names []string) {
+func (x *examination) victims(r hbasemodel.RefusedLogin, down []*hbasemodel.Leaver) (names []string) {
 	for _, l := range down {
 		if lockedOut(l, r) {
 			names = append(names, short(l.Name))
@@ -88,7 +87,7 @@ func (x *examination) victims(r sourceapi.RefusedLogin, down []*hbasemodel.Leave
 }
 
 // loginFinding counts all refusals, and gives the reason for the last of those that matter most.
-func loginFinding(all, worst []sourceapi.RefusedLogin, outcome string) finding {
+func loginFinding(all, worst []hbasemodel.RefusedLogin, outcome string) finding {
 	f := finding{subject: "logins", merged: true, since: all[0].First}
 	var hosts []string
 	for _, r := range all {
@@ -98,7 +97,7 @@ func loginFinding(all, worst []sourceapi.RefusedLogin, outcome string) finding {
 		}
 	}
 	slices.Sort(hosts)
-	last := slices.MaxFunc(worst, func(a, b sourceapi.RefusedLogin) int { return a.Last.Compare(b.Last) })
+	last := slices.MaxFunc(worst, func(a, b hbasemodel.RefusedLogin) int { return a.Last.Compare(b.Last) })
 	f.summary = fmt.Sprintf("hquorum refused %s from %s%s",
 		count(f.extent, "login", "logins"), some(slices.Compact(hosts)), outcome)
 	f.detail = " The last reason: " + last.Why + "."
@@ -107,7 +106,7 @@ func loginFinding(all, worst []sourceapi.RefusedLogin, outcome string) finding {
 
 // lockedOut reports whether a refusal has cost a server its session. TLS refuses a client before it names its session,
 // so it also counts if a server without a connection timed out while its machine was refused again and again.
-func lockedOut(l *hbasemodel.Leaver, r sourceapi.RefusedLogin) bool {
+func lockedOut(l *hbasemodel.Leaver, r hbasemodel.RefusedLogin) bool {
 	// A session gets its full timeout again when another member takes it over.
 	if l.Left.Sub(r.Last) > 2*millis(l.TimeoutMs) {
 		return false
@@ -127,12 +126,12 @@ func loginsExplainLoss(x *examination, _, effect Anomaly) bool {
 		down = serverstate.MissingMasters(x.Snapshot, x.Now)
 	}
 	return len(down) > 0 &&
-		slices.ContainsFunc(x.Traffic.Logins, func(r sourceapi.RefusedLogin) bool { return lockedOut(down[0], r) })
+		slices.ContainsFunc(x.Traffic.Logins, func(r hbasemodel.RefusedLogin) bool { return lockedOut(down[0], r) })
 }
 
 // loginsExplainSilence reports whether a finding names a server whose session was refused.
 func loginsExplainSilence(x *examination, _, effect Anomaly) bool {
-	return slices.ContainsFunc(x.Traffic.Logins, func(r sourceapi.RefusedLogin) bool {
+	return slices.ContainsFunc(x.Traffic.Logins, func(r hbasemodel.RefusedLogin) bool {
 		return len(x.victims(r, nil)) > 0 && names(effect, x.sender(r.Session))
 	})
 }

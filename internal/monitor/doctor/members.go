@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -25,7 +25,7 @@ const (
 )
 
 // ofQuorum returns how to look for a problem of the quorum itself.
-func ofQuorum(find func(m *memberstatus.Membership, now time.Time) []finding) *look {
+func ofQuorum(find func(m *membership.Membership, now time.Time) []finding) *look {
 	return &look{check: func(x *examination) {
 		for _, f := range find(x.Members, x.Now) {
 			x.add(f)
@@ -85,7 +85,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
-		look:        ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.PortProblem })),
+		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.PortProblem })),
 	},
 	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
@@ -101,7 +101,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
-		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.SecretProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.SecretProblem })),
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
@@ -147,7 +147,7 @@ var memberRules = slices.Concat([]Rule{
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
 			"The problem is reported until the member that has noticed it restarts.",
-		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.ChecksumProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
@@ -209,7 +209,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot write its history.",
 		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
-		look:        ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.HistoryProblem })),
+		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.HistoryProblem })),
 	},
 	{
 		ID: "Q24", Name: "no-admin-port", Severity: Warning, outage: cannotCause,
@@ -217,7 +217,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Clients are served, but the member's dashboard, metrics and health checks are out of reach.",
 		Advice: "Move or stop the program that has the port: `ss -ltnp` names it. The member then takes the port by " +
 			"itself. Or restart it with another --admin-listen.",
-		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.AdminProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.AdminProblem })),
 	},
 	{
 		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
@@ -226,24 +226,22 @@ var memberRules = slices.Concat([]Rule{
 			"or accept a loss of data that it would otherwise refuse.",
 		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +
 			"The problem is reported until the member has restarted without it.",
-		look: ofQuorum(eachMember(func(m memberstatus.Member, _ time.Time) string { return m.RestoredProblem })),
+		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.RestoredProblem })),
 	},
 })
 
 // MemberRules returns the rules about the quorum itself, which belong to no cluster.
 func MemberRules() []Rule {
-	all := withMillis(slices.Clone(memberRules))
+	all := slices.Clone(memberRules)
 	for i := range all {
 		all[i].When, all[i].Advice = textfmt.ServeFlags(all[i].When), textfmt.ServeFlags(all[i].Advice)
 	}
 	return all
 }
 
-// AllRules returns the rules about a cluster, followed by those about the quorum itself.
-func AllRules() []Rule { return append(Rules(), MemberRules()...) }
 
 // ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
-func ExamineMembers(m *memberstatus.Membership, now time.Time) []Anomaly {
+func ExamineMembers(m *membership.Membership, now time.Time) []Anomaly {
 	all := NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
 	for i := range all {
 		if all[i].Since.Equal(now) { // a single look cannot tell when it began
@@ -264,16 +262,16 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 	"what to do. Otherwise " + fault.RescueSteps(fault.LostServer{History: "/var/lib/hquorum/history"}) + "."
 
 // adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
-func adviceFor(m *memberstatus.Membership, member memberstatus.Member) string {
+func adviceFor(m *membership.Membership, member membership.Member) string {
 	switch c := member.Condition; {
-	case c.Has(memberstatus.DatabaseHangs):
+	case c.Has(membership.DatabaseHangs):
 		return "Restart this member, and no other. Wait only if its log says that it is still defragmenting, or if " +
 			"it is catching up on a database of several GiB."
-	case c.State == memberstatus.Slow:
+	case c.State == membership.Slow:
 		return "The other members serve, so this is not urgent. Check this machine's disk, network, CPU and memory. " +
 			"It returns by itself when it is fast again, or is needed. If you restart another member " +
 			"meanwhile, writes may become as slow as this one."
-	case c.Has(memberstatus.Unready):
+	case c.Has(membership.Unready):
 		return "The member runs, and serves again by itself when the cause is gone. Check its log, disk, network, " +
 			"CPU and memory. Restart no other member until it is back."
 	case len(m.Etcd) > 0: // it has no vote to remove
@@ -283,7 +281,7 @@ func adviceFor(m *memberstatus.Membership, member memberstatus.Member) string {
 }
 
 // absentees returns a finding for each server that is down, or has stepped aside.
-func absentees(m *memberstatus.Membership) (all []finding) {
+func absentees(m *membership.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
 			all = append(all, finding{
@@ -304,12 +302,12 @@ func absentees(m *memberstatus.Membership) (all []finding) {
 	return all
 }
 
-func majorityLost(m *memberstatus.Membership, _ time.Time) []finding {
+func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives >= 0 {
 		return nil
 	}
 	// Members that come back are absent for a moment, too. The resolved problem names those that were down.
-	down := namesOf(m, func(o memberstatus.Member) bool { return o.Condition.State == memberstatus.Down })
+	down := namesOf(m, func(o membership.Member) bool { return o.Condition.State == membership.Down })
 	lost := finding{subject: "quorum", extent: len(down)}
 	var parts []string
 	for _, f := range absentees(m) {
@@ -319,10 +317,10 @@ func majorityLost(m *memberstatus.Membership, _ time.Time) []finding {
 		}
 	}
 	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
-	with := func(c memberstatus.Causes) string {
-		return strings.Join(namesOf(m, func(o memberstatus.Member) bool { return o.Condition.Has(c) }), " and ")
+	with := func(c membership.Causes) string {
+		return strings.Join(namesOf(m, func(o membership.Member) bool { return o.Condition.Has(c) }), " and ")
 	}
-	switch locked, stalled := with(memberstatus.DatabaseHangs), with(memberstatus.DiskHangs); {
+	switch locked, stalled := with(membership.DatabaseHangs), with(membership.DiskHangs); {
 	case locked != "":
 		lost.advice = "Restart " + locked + ", and start any member that is missing."
 	case stalled != "":
@@ -337,7 +335,7 @@ func majorityLost(m *memberstatus.Membership, _ time.Time) []finding {
 }
 
 // namesOf returns the names of the members that fit.
-func namesOf(m *memberstatus.Membership, fits func(memberstatus.Member) bool) (names []string) {
+func namesOf(m *membership.Membership, fits func(membership.Member) bool) (names []string) {
 	for _, member := range m.Members {
 		if fits(member) {
 			names = append(names, member.Name)
@@ -346,7 +344,7 @@ func namesOf(m *memberstatus.Membership, fits func(memberstatus.Member) bool) (n
 	return names
 }
 
-func memberDown(m *memberstatus.Membership, _ time.Time) []finding {
+func memberDown(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives < 0 {
 		return nil
 	}
@@ -369,7 +367,7 @@ func memberDown(m *memberstatus.Membership, _ time.Time) []finding {
 }
 
 // differences lists each member's value, or returns "" if all that report one agree.
-func differences(m *memberstatus.Membership, value func(memberstatus.Member) (string, bool)) string {
+func differences(m *membership.Membership, value func(membership.Member) (string, bool)) string {
 	values, parts := map[string]bool{}, []string{}
 	for _, member := range m.Members {
 		if v, known := value(member); known {
@@ -384,13 +382,13 @@ func differences(m *memberstatus.Membership, value func(memberstatus.Member) (st
 	return strings.Join(parts, ", ")
 }
 
-func settingsDiffer(m *memberstatus.Membership, _ time.Time) (all []finding) {
+func settingsDiffer(m *membership.Membership, _ time.Time) (all []finding) {
 	options := map[string]string{}
 	for _, member := range m.Members {
 		maps.Copy(options, member.Settings)
 	}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
-		list := differences(m, func(member memberstatus.Member) (string, bool) {
+		list := differences(m, func(member membership.Member) (string, bool) {
 			v, known := member.Settings[option]
 			return v, known
 		})
@@ -401,8 +399,8 @@ func settingsDiffer(m *memberstatus.Membership, _ time.Time) (all []finding) {
 	return all
 }
 
-func versionsDiffer(m *memberstatus.Membership, _ time.Time) []finding {
-	list := differences(m, func(member memberstatus.Member) (string, bool) {
+func versionsDiffer(m *membership.Membership, _ time.Time) []finding {
+	list := differences(m, func(member membership.Member) (string, bool) {
 		return member.Version,
 			member.Version != ""
 	})
@@ -412,8 +410,8 @@ func versionsDiffer(m *memberstatus.Membership, _ time.Time) []finding {
 	return []finding{{subject: "version", summary: "The versions differ: " + list}}
 }
 
-func eachMember(problem func(memberstatus.Member, time.Time) string) func(*memberstatus.Membership, time.Time) []finding {
-	return func(m *memberstatus.Membership, now time.Time) (all []finding) {
+func eachMember(problem func(membership.Member, time.Time) string) func(*membership.Membership, time.Time) []finding {
+	return func(m *membership.Membership, now time.Time) (all []finding) {
 		for _, member := range m.Members {
 			if text := problem(member, now); text != "" {
 				all = append(all, finding{subject: member.Name, summary: "On " + member.Name + ", " + text})
@@ -423,15 +421,15 @@ func eachMember(problem func(memberstatus.Member, time.Time) string) func(*membe
 	}
 }
 
-func certificateProblem(m memberstatus.Member, now time.Time) string {
+func certificateProblem(m membership.Member, now time.Time) string {
 	if m.CertificateEnds.IsZero() || m.CertificateEnds.Sub(now) > certificateWarningInterval {
 		return ""
 	}
 	return "a certificate is valid only until " + m.CertificateEnds.UTC().Format(time.DateOnly)
 }
 
-func peerPortsOpen(m *memberstatus.Membership, _ time.Time) []finding {
-	names := namesOf(m, func(o memberstatus.Member) bool { return o.PeerPortOpen })
+func peerPortsOpen(m *membership.Membership, _ time.Time) []finding {
+	names := namesOf(m, func(o membership.Member) bool { return o.PeerPortOpen })
 	if len(names) == 0 {
 		return nil
 	}
@@ -439,7 +437,7 @@ func peerPortsOpen(m *memberstatus.Membership, _ time.Time) []finding {
 		"without TLS, on " + strings.Join(names, ", ")}}
 }
 
-func writesLost(m *memberstatus.Membership, now time.Time) []finding {
+func writesLost(m *membership.Membership, now time.Time) []finding {
 	lost, periods, proved := finding{subject: "quorum"}, []string(nil), false
 	for _, e := range m.Losses {
 		if now.Sub(e.Time).Abs() < lossInterval { // the clock that noted it may have been ahead
@@ -460,12 +458,12 @@ func writesLost(m *memberstatus.Membership, now time.Time) []finding {
 }
 
 // clocksDiffer names the members with the earliest and the latest clock, because it cannot tell which one is wrong.
-func clocksDiffer(m *memberstatus.Membership, _ time.Time) []finding {
-	up := slices.DeleteFunc(slices.Clone(m.Members), func(m memberstatus.Member) bool { return m.Version == "" })
+func clocksDiffer(m *membership.Membership, _ time.Time) []finding {
+	up := slices.DeleteFunc(slices.Clone(m.Members), func(m membership.Member) bool { return m.Version == "" })
 	if len(up) == 0 {
 		return nil
 	}
-	byClock := func(a, b memberstatus.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
+	byClock := func(a, b membership.Member) int { return cmp.Compare(a.ClockAheadMs, b.ClockAheadMs) }
 	first, last := slices.MinFunc(up, byClock), slices.MaxFunc(up, byClock)
 	apart := time.Duration(last.ClockAheadMs-first.ClockAheadMs) * time.Millisecond
 	if apart <= maxClockDifference {
@@ -475,15 +473,15 @@ func clocksDiffer(m *memberstatus.Membership, _ time.Time) []finding {
 		last.Name, textfmt.Duration(apart), first.Name)}}
 }
 
-func unlisted(m *memberstatus.Membership, _ time.Time) (all []finding) {
-	for _, name := range namesOf(m, func(o memberstatus.Member) bool { return o.Unlisted }) {
+func unlisted(m *membership.Membership, _ time.Time) (all []finding) {
+	for _, name := range namesOf(m, func(o membership.Member) bool { return o.Unlisted }) {
 		summary := name + " is a member, but no other member has it in its list"
 		all = append(all, finding{subject: name, summary: summary})
 	}
 	return all
 }
 
-func quorumsMixed(m *memberstatus.Membership, _ time.Time) []finding {
+func quorumsMixed(m *membership.Membership, _ time.Time) []finding {
 	if len(m.Apart) < 2 {
 		return nil
 	}
@@ -495,7 +493,7 @@ func quorumsMixed(m *memberstatus.Membership, _ time.Time) []finding {
 		len(groups), strings.Join(groups, "; "))}}
 }
 
-func oldZooKeeperRuns(m *memberstatus.Membership, _ time.Time) []finding {
+func oldZooKeeperRuns(m *membership.Membership, _ time.Time) []finding {
 	if m.Move == nil || len(m.Move.Rivals) == 0 {
 		return nil
 	}

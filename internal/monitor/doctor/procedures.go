@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // maxProcedureStep is how long a procedure, or the child that it waits for, may take.
@@ -26,14 +25,14 @@ func (x *examination) procedure(matches func(hbasemodel.MasterProcedure) bool) *
 func recoversServer(p hbasemodel.MasterProcedure) bool { return p.Table == "" && p.Server.Host != "" }
 
 // procedureOf returns a procedure that works on one of these very regions, or on their dead server, or nil.
-func (x *examination) procedureOf(g symptom.RegionGroup) *hbasemodel.MasterProcedure {
+func (x *examination) procedureOf(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
 	return x.procedure(func(p hbasemodel.MasterProcedure) bool {
 		return recoversServer(p) && p.Server == g.Server || slices.Contains(g.Names, p.Region)
 	})
 }
 
 // procedureNear returns the procedure that is most likely to hold up some regions, or nil.
-func (x *examination) procedureNear(g symptom.RegionGroup) *hbasemodel.MasterProcedure {
+func (x *examination) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
 	if g.Abandoned { // that answer is newer
 		return nil
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -83,11 +82,11 @@ func checkAddress() string {
 func (x *examination) answers(s payload.ServerName) bool {
 	p := x.probes
 	called := p.Master != nil && p.Master.Server == s || p.Census != nil && p.Census.Servers[s.String()] > 0
-	return called && !slices.ContainsFunc(p.Failures, func(f symptom.ProbeFailure) bool { return f.Server == s })
+	return called && !slices.ContainsFunc(p.Failures, func(f hbasemodel.ProbeFailure) bool { return f.Server == s })
 }
 
 // failures returns the probe failures of one kind whose servers are still live.
-func (x *examination) failures(kind symptom.FailureKind) (live []symptom.ProbeFailure) {
+func (x *examination) failures(kind hbasemodel.FailureKind) (live []hbasemodel.ProbeFailure) {
 	for _, f := range x.probes.Failures {
 		if f.Kind == kind && x.lives(f.Server) && x.latest(f.Server) == f.Server {
 			live = append(live, f)
@@ -109,7 +108,7 @@ func (x *examination) title(s payload.ServerName) (title, znode string) {
 }
 
 // failed returns the finding for a failure. format takes the server's title and the failure's detail.
-func (x *examination) failed(f symptom.ProbeFailure, format string) finding {
+func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 	title, znode := x.title(f.Server)
 	return finding{
 		subject: f.Server.String(), since: f.Since, znodes: []string{znode},
@@ -118,7 +117,7 @@ func (x *examination) failed(f symptom.ProbeFailure, format string) finding {
 }
 
 func silentServers(x *examination) {
-	silent, meta := x.failures(symptom.FailureSilent), serverstate.Meta(x.Snapshot)
+	silent, meta := x.failures(hbasemodel.FailureSilent), serverstate.Meta(x.Snapshot)
 	advice := x.adviceIfSeveralHang()
 	for _, f := range silent {
 		found := x.failed(f, "%s holds its session, but %s")
@@ -137,7 +136,7 @@ func silentServers(x *examination) {
 
 // uncalled says why some servers are not called. It returns "" if all are.
 func (x *examination) uncalled() string {
-	skipped := x.failures(symptom.FailureSkipped)
+	skipped := x.failures(hbasemodel.FailureSkipped)
 	switch len(skipped) {
 	case 0:
 		return ""
@@ -149,7 +148,7 @@ func (x *examination) uncalled() string {
 }
 
 func closedPorts(x *examination) {
-	for _, f := range x.failures(symptom.FailureUnreachable) {
+	for _, f := range x.failures(hbasemodel.FailureUnreachable) {
 		if !isLoopback(f.Server.Host) || !x.spansMachines() { // otherwise C4 reports the cause
 			x.add(x.failed(f, "%s accepts no connection: %s"))
 		}
@@ -157,7 +156,7 @@ func closedPorts(x *examination) {
 }
 
 func unresolvedNames(x *examination) {
-	for _, f := range x.failures(symptom.FailureUnresolved) {
+	for _, f := range x.failures(hbasemodel.FailureUnresolved) {
 		x.add(x.failed(f, "%s has a name that does not resolve on hquorum's machine: %s"))
 	}
 }

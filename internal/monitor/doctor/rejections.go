@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // rejectionAge is for how long a refused request is reported, unless its sender is still down.
@@ -16,7 +15,7 @@ const rejectionAge = 10 * time.Minute
 
 // refusedRequests names the latest refused request of HBase's servers for each reason.
 func refusedRequests(x *examination) {
-	latest, senders := map[string]sourceapi.Rejection{}, map[string][]string{}
+	latest, senders := map[string]hbasemodel.Rejection{}, map[string][]string{}
 	for _, r := range x.Traffic.Rejections {
 		fatal := slices.ContainsFunc(x.down, func(l *hbasemodel.Leaver) bool { return leftAfter(l, r) })
 		if !fatal && !x.recent(r.Last, rejectionAge) {
@@ -47,7 +46,7 @@ func refusedRequests(x *examination) {
 }
 
 // leftAfter reports whether a server left soon after one of its requests was refused.
-func leftAfter(l *hbasemodel.Leaver, r sourceapi.Rejection) bool {
+func leftAfter(l *hbasemodel.Leaver, r hbasemodel.Rejection) bool {
 	return l.Session == r.Session && l.Left.Sub(r.Last) < rejectionAge
 }
 
@@ -55,7 +54,7 @@ func leftAfter(l *hbasemodel.Leaver, r sourceapi.Rejection) bool {
 // they took over may have crashed.
 func refusalsExplainExits(x *examination, _, _ Anomaly) bool {
 	refused := func(l *hbasemodel.Leaver) bool {
-		return slices.ContainsFunc(x.Traffic.Rejections, func(r sourceapi.Rejection) bool { return leftAfter(l, r) })
+		return slices.ContainsFunc(x.Traffic.Rejections, func(r hbasemodel.Rejection) bool { return leftAfter(l, r) })
 	}
 	other := func(l *hbasemodel.Leaver) bool { return l.Exit == hbasemodel.ExitAborted && !refused(l) }
 	return x.Traffic != nil && slices.ContainsFunc(x.down, refused) && !slices.ContainsFunc(x.down, other)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
+	"github.com/hquorum/hquorum/hbasemodel"
 )
 
 // beforeHBCK2 are the releases of HBase 2 whose masters lack the calls that HBCK2 makes.
@@ -47,7 +47,7 @@ const recoverFirst = "Repair nothing here until the master has recovered the dea
 
 // awaitsRecovery reports whether any region is still recorded on a dead server.
 func (x *examination) awaitsRecovery() bool {
-	onDead := func(g symptom.RegionGroup) bool { return g.Fault == symptom.RegionOnDeadServer }
+	onDead := func(g hbasemodel.RegionGroup) bool { return g.Fault == hbasemodel.RegionOnDeadServer }
 	return x.probes.Census != nil && slices.ContainsFunc(x.probes.Census.Unavailable, onDead)
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 func TestRepairFitsTheMaster(t *testing.T) {
@@ -39,7 +38,7 @@ func TestRepairFitsTheMaster(t *testing.T) {
 // Time alone does not make offline regions critical: HBase may have opened them since the census.
 func TestOfflineRegionsWaitForEvidence(t *testing.T) {
 	p := healthy(t)
-	closed := symptom.RegionGroups{{Table: "t", Fault: symptom.RegionClosed, Count: 1, Since: p.now}}
+	closed := hbasemodel.RegionGroups{{Table: "t", Fault: hbasemodel.RegionClosed, Count: 1, Since: p.now}}
 	p.answer(func(found *hbasemodel.Probes) { found.Census = &hbasemodel.Census{At: p.now, Unavailable: closed} })
 	p.wait(time.Minute)
 	if got := p.examine().Anomalies; len(got) != 1 || !got[0].Early || got[0].Severity != Warning {
@@ -49,9 +48,9 @@ func TestOfflineRegionsWaitForEvidence(t *testing.T) {
 
 func TestRecoveryComesBeforeOtherRepairs(t *testing.T) {
 	p := healthy(t)
-	groups := symptom.RegionGroups{
-		{Table: "t", Fault: symptom.RegionClosed, Count: 1, Names: []string{"a1"}, Abandoned: true, Since: p.now},
-		{Table: "u", Fault: symptom.RegionOnDeadServer, Count: 1, Abandoned: true, Since: p.now},
+	groups := hbasemodel.RegionGroups{
+		{Table: "t", Fault: hbasemodel.RegionClosed, Count: 1, Names: []string{"a1"}, Abandoned: true, Since: p.now},
+		{Table: "u", Fault: hbasemodel.RegionOnDeadServer, Count: 1, Abandoned: true, Since: p.now},
 	}
 	for i, want := range []string{"assigns a1`", recoverFirst} {
 		p.answer(func(found *hbasemodel.Probes) {

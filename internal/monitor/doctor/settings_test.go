@@ -4,12 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func TestOrderOfAListIsNoDifference(t *testing.T) {
 	for other, want := range map[string]int{"L3,P6": 0, "P6": 1} {
-		m := &memberstatus.Membership{Members: []memberstatus.Member{
+		m := &membership.Membership{Members: []membership.Member{
 			{Settings: map[string]string{"silence": "P6,L3"}}, {Settings: map[string]string{"silence": other}},
 		}}
 		if got := settingsDiffer(m, time.Time{}); len(got) != want {

@@ -5,25 +5,25 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func TestSlowDiskIsOneFinding(t *testing.T) {
 	const slow = "the disk is slow"
-	away := memberstatus.Condition{State: memberstatus.Away}
+	away := membership.Condition{State: membership.Away}
 	for _, c := range []struct {
-		member memberstatus.Member
+		member membership.Member
 		want   []string
 	}{
-		{memberstatus.Member{DiskProblem: slow}, []string{"Q5"}},
-		{memberstatus.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
-		{memberstatus.Member{}, []string{"Q16"}},
+		{membership.Member{DiskProblem: slow}, []string{"Q5"}},
+		{membership.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
+		{membership.Member{}, []string{"Q16"}},
 	} {
 		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
-		c.member.Condition.Causes = memberstatus.Unready | memberstatus.Unexplained
-		c.member.Condition.Causes |= memberstatus.BadDisk.If(c.member.DiskProblem != "")
+		c.member.Condition.Causes = membership.Unready | membership.Unexplained
+		c.member.Condition.Causes |= membership.BadDisk.If(c.member.DiskProblem != "")
 		var got []string
-		for _, a := range ExamineMembers(&memberstatus.Membership{Members: []memberstatus.Member{c.member}}, time.Now()) {
+		for _, a := range ExamineMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
 			got = append(got, a.Rule)
 		}
 		if !slices.Equal(got, c.want) {

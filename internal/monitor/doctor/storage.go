@@ -9,7 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 // These are the cures for an external etcd, which only its administrator can apply.
@@ -23,7 +23,7 @@ const (
 )
 
 // storageFailing makes one finding, because servers on one etcd usually agree.
-func storageFailing(m *memberstatus.Membership, _ time.Time) []finding {
+func storageFailing(m *membership.Membership, _ time.Time) []finding {
 	var names []string
 	f := finding{subject: "quorum"}
 	for _, member := range m.Members {
@@ -47,19 +47,19 @@ func storageFailing(m *memberstatus.Membership, _ time.Time) []finding {
 }
 
 // notReady reports the failures of `hquorum health` whose cause no other rule names.
-func notReady(m *memberstatus.Membership, _ time.Time) (all []finding) {
-	ready := func(m memberstatus.Member) bool { return m.Up && !m.Condition.Has(memberstatus.Unready) }
-	slowEtcd := slices.ContainsFunc(m.Etcd, func(e memberstatus.EtcdMember) bool { return e.DiskProblem != "" })
+func notReady(m *membership.Membership, _ time.Time) (all []finding) {
+	ready := func(m membership.Member) bool { return m.Up && !m.Condition.Has(membership.Unready) }
+	slowEtcd := slices.ContainsFunc(m.Etcd, func(e membership.EtcdMember) bool { return e.DiskProblem != "" })
 	for _, member := range m.Members {
 		// On slow disks, late answers come and go. They are no news until the member disconnects its clients.
 		c := member.Condition
-		onlySlow := (slowEtcd || c.Has(memberstatus.BadDisk)) && c.State == memberstatus.Serving && !c.Has(memberstatus.Standby)
-		if !c.Has(memberstatus.Unexplained) || !member.Up || m.Survives < 0 || onlySlow {
+		onlySlow := (slowEtcd || c.Has(membership.BadDisk)) && c.State == membership.Serving && !c.Has(membership.Standby)
+		if !c.Has(membership.Unexplained) || !member.Up || m.Survives < 0 || onlySlow {
 			continue
 		}
 		f := finding{subject: member.Name, summary: member.Name + " is " + member.Unready}
 		switch {
-		case c.Has(memberstatus.Standby):
+		case c.Has(membership.Standby):
 			f.severity, f.advice = Info, "That is normal until `hquorum move`, and after `hquorum leave`."
 		case !slices.ContainsFunc(m.Members, ready):
 			f.severity = Critical
@@ -70,11 +70,11 @@ func notReady(m *memberstatus.Membership, _ time.Time) (all []finding) {
 }
 
 // badDisks advises freeing space only where it is short.
-func badDisks(m *memberstatus.Membership, now time.Time) []finding {
+func badDisks(m *membership.Membership, now time.Time) []finding {
 	all := eachServer(diskProblem, "Keep other programs away from the disk of that etcd member, or replace it. If "+
 		"the member leads, run `etcdctl move-leader` first.")(m, now)
 	for i, f := range all {
-		if slices.ContainsFunc(m.Members, func(m memberstatus.Member) bool { return m.Name == f.subject && cramped(m) }) {
+		if slices.ContainsFunc(m.Members, func(m membership.Member) bool { return m.Name == f.subject && cramped(m) }) {
 			all[i].advice = "Free some space on the disk of --data-dir, but delete nothing below etcd/."
 		}
 	}
@@ -82,11 +82,11 @@ func badDisks(m *memberstatus.Membership, now time.Time) []finding {
 }
 
 // cramped reports whether a member is short of space. A DiskFree of 0 may also mean that it is not known.
-func cramped(m memberstatus.Member) bool {
-	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || m.Condition.Has(memberstatus.DiskFull)
+func cramped(m membership.Member) bool {
+	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || m.Condition.Has(membership.DiskFull)
 }
 
-func diskProblem(m memberstatus.Member, _ time.Time) string {
+func diskProblem(m membership.Member, _ time.Time) string {
 	if m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes {
 		short := fmt.Sprintf("the disk has only %d MiB free", m.DiskFree>>20)
 		return strings.TrimSuffix(short+", and "+m.DiskProblem, ", and ")
@@ -94,8 +94,8 @@ func diskProblem(m memberstatus.Member, _ time.Time) string {
 	return m.DiskProblem
 }
 
-func nearlyFull(m *memberstatus.Membership, _ time.Time) (all []finding) {
-	add := func(subject, name string, d memberstatus.Database, advice string) {
+func nearlyFull(m *membership.Membership, _ time.Time) (all []finding) {
+	add := func(subject, name string, d membership.Database, advice string) {
 		f := finding{subject: subject, advice: advice, summary: "The database of " + name + " has " + fullness(d)}
 		if d.QuotaAssumed {
 			f.detail = " etcd does not report its quota, so the default is assumed."
@@ -113,11 +113,11 @@ func nearlyFull(m *memberstatus.Membership, _ time.Time) (all []finding) {
 	return all
 }
 
-func fullness(d memberstatus.Database) string {
+func fullness(d membership.Database) string {
 	return humanize.IBytes(uint64(d.Size)) + " of its quota of " + humanize.IBytes(uint64(d.Quota))
 }
 
-func notCompacted(m *memberstatus.Membership, _ time.Time) []finding {
+func notCompacted(m *membership.Membership, _ time.Time) []finding {
 	for _, e := range m.Etcd {
 		if d := e.Database; d.CompactionProblem != "" {
 			return []finding{{subject: "etcd", detail: " The reason: " + d.CompactionProblem + ".",
@@ -127,7 +127,7 @@ func notCompacted(m *memberstatus.Membership, _ time.Time) []finding {
 	return nil
 }
 
-func endpointsStale(m *memberstatus.Membership, _ time.Time) []finding {
+func endpointsStale(m *membership.Membership, _ time.Time) []finding {
 	var faults []string
 	for _, e := range m.Etcd {
 		if e.Removed {
@@ -146,12 +146,12 @@ func endpointsStale(m *memberstatus.Membership, _ time.Time) []finding {
 
 // eachServer is eachMember for a problem that the members of an external etcd can have, too. advice is for those.
 func eachServer(
-	problem func(memberstatus.Member, time.Time) string, advice string,
-) func(*memberstatus.Membership, time.Time) []finding {
-	return func(m *memberstatus.Membership, now time.Time) []finding {
+	problem func(membership.Member, time.Time) string, advice string,
+) func(*membership.Membership, time.Time) []finding {
+	return func(m *membership.Membership, now time.Time) []finding {
 		all := eachMember(problem)(m, now)
 		for _, e := range m.Etcd {
-			text := problem(memberstatus.Member{DiskProblem: e.DiskProblem, CertificateEnds: e.CertificateEnds}, now)
+			text := problem(membership.Member{DiskProblem: e.DiskProblem, CertificateEnds: e.CertificateEnds}, now)
 			if text != "" {
 				all = append(all, finding{
 					subject: e.Endpoint, summary: "On etcd at " + e.Endpoint + ", " + text, advice: advice,

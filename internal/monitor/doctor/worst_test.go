@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -69,14 +69,14 @@ func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
 }
 
 func TestResolvedLossOfTheMajorityNamesWhoWasDown(t *testing.T) {
-	quorum := func(state memberstatus.State, problem string) *memberstatus.Membership {
-		absent := memberstatus.Member{Name: "c", Problem: problem, Condition: memberstatus.Condition{State: state}}
-		return &memberstatus.Membership{Survives: -1, Members: []memberstatus.Member{{Name: "a", Up: true}, absent}}
+	quorum := func(state membership.State, problem string) *membership.Membership {
+		absent := membership.Member{Name: "c", Problem: problem, Condition: membership.Condition{State: state}}
+		return &membership.Membership{Survives: -1, Members: []membership.Member{{Name: "a", Up: true}, absent}}
 	}
 	e := NewExaminer(DefaultThresholds())
 	var cleared []Anomaly
-	for _, m := range []*memberstatus.Membership{
-		quorum(memberstatus.Away, "is slow"), quorum(memberstatus.Down, "is dead"), quorum(memberstatus.Away, "is starting"), {},
+	for _, m := range []*membership.Membership{
+		quorum(membership.Away, "is slow"), quorum(membership.Down, "is dead"), quorum(membership.Away, "is starting"), {},
 	} {
 		cleared = append(cleared, e.Examine(&Case{Now: time.Now(), Members: m}).Cleared...)
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
+	"github.com/hquorum/hquorum/hbasemodel"
 )
 
 // maxWriteStall is how long writes may hang before that is critical.
@@ -46,7 +46,7 @@ func hungWrites(x *examination) {
 // handlers, while another one still answers reads, and a third has given up on its WAL and gets no new writes.
 func (x *examination) adviceIfSeveralHang() string {
 	hanging := map[string]bool{}
-	for _, f := range x.failures(symptom.FailureSilent) {
+	for _, f := range x.failures(hbasemodel.FailureSilent) {
 		hanging[f.Server.String()] = true
 	}
 	for _, h := range x.probes.Hung {

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // minAbsence is the shortest absence that counts, and the shortest return between two. Their ends are known to a
@@ -33,7 +34,7 @@ type Attendance struct {
 }
 
 // merged returns the times that some absences cover within the incident, in chronological order.
-func (f *Facts) merged(absences []Absence) (all []Period) {
+func (f *Facts) merged(absences []Absence) (all []apitypes.Period) {
 	byStart := func(a, b Absence) int { return a.From.Compare(b.From) }
 	for _, a := range slices.SortedFunc(slices.Values(absences), byStart) {
 		from, until := later(a.From, f.From), earlier(a.Until, f.To)
@@ -42,7 +43,7 @@ func (f *Facts) merged(absences []Absence) (all []Period) {
 		case last >= 0 && from.Sub(all[last].Until) < minAbsence:
 			all[last].Until = later(all[last].Until, until)
 		default:
-			all = append(all, Period{From: from, Until: until})
+			all = append(all, apitypes.Period{From: from, Until: until})
 		}
 	}
 	return all
@@ -80,7 +81,7 @@ func (f *Facts) jointAbsences() (all []Absence) {
 
 // moving reports whether the clients belonged to a ZooKeeper during an absence, or were on their way.
 func (f *Facts) moving(a Absence) bool {
-	return slices.ContainsFunc(f.Members, func(e memberstatus.MemberEvent) bool {
+	return slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
 		afterStart, beforeEnd := a.Until.After(e.Time), a.From.Before(endOf(e, nil))
 		return e.Command == "move" && beforeEnd || e.Command == "leave" && afterStart ||
 			e.Command == "stay" && afterStart && beforeEnd
@@ -89,7 +90,7 @@ func (f *Facts) moving(a Absence) bool {
 
 // strangerAfter reports whether a server that has not answered may have served an external etcd at a time.
 func (f *Facts) strangerAfter(at time.Time) bool {
-	return f.Attendance.External && slices.ContainsFunc(f.Members, func(e memberstatus.MemberEvent) bool {
+	return f.Attendance.External && slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
 		_, answered := f.Attendance.Absences[e.Member]
 		return e.Member != "" && !answered && e.Time.After(at)
 	})
@@ -97,21 +98,21 @@ func (f *Facts) strangerAfter(at time.Time) bool {
 
 // membersWithOutages returns the quorum's events, completed by the outages that the servers' absences prove. A leader
 // records only those that it has lived through.
-func (f *Facts) membersWithOutages() (all []memberstatus.MemberEvent) {
+func (f *Facts) membersWithOutages() (all []membership.MemberEvent) {
 	outages := f.jointAbsences()
 	if len(outages) == 0 {
 		return f.Members
 	}
 	for _, e := range f.Members {
-		if e.Kind == memberstatus.MemberOutage && e.Command == "" {
+		if e.Kind == membership.MemberOutage && e.Command == "" {
 			outages = append(outages, Absence{From: e.Time, Until: endOf(e, nil)})
 		} else {
 			all = append(all, e)
 		}
 	}
 	for _, p := range f.merged(outages) {
-		all = append(all, memberstatus.MemberEvent{
-			Time: p.From, Kind: memberstatus.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
+		all = append(all, membership.MemberEvent{
+			Time: p.From, Kind: membership.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
 			Reason: f.blame(p),
 		})
 	}
@@ -119,7 +120,7 @@ func (f *Facts) membersWithOutages() (all []memberstatus.MemberEvent) {
 }
 
 // blame says which servers were down in the middle of an outage, or returns "".
-func (f *Facts) blame(p Period) string {
+func (f *Facts) blame(p apitypes.Period) string {
 	middle := p.From.Add(p.Until.Sub(p.From) / 2)
 	covers := func(a Absence) bool { return a.Down && within(middle, a.From, a.Until) }
 	down := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Attendance.Absences)), func(name string) bool {
@@ -152,9 +153,9 @@ func (f *Facts) ownAbsence() (text string, alone bool) {
 		missed, told := false, false
 		for _, e := range f.Members {
 			during := !e.Time.After(p.Until) && !endOf(e, nil).Before(p.From)
-			down := e.Kind == memberstatus.MemberDown && e.Member == f.Attendance.Self &&
+			down := e.Kind == membership.MemberDown && e.Member == f.Attendance.Self &&
 				within(e.Time, p.From.Add(-slack), p.From.Add(slack))
-			missed, told = missed || down, told || down && e.Stopped || during && e.Kind == memberstatus.MemberOutage
+			missed, told = missed || down, told || down && e.Stopped || during && e.Kind == membership.MemberOutage
 		}
 		if length := p.Until.Sub(p.From); !told && length >= minAbsence {
 			total, alone = total+length, alone && missed

@@ -5,20 +5,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func TestAbsences(t *testing.T) {
 	type (
 		servers = map[string][]Absence
-		events  = []memberstatus.MemberEvent
+		events  = []membership.MemberEvent
 	)
 	down := func(from int) []Absence { return []Absence{{minute(from), minute(from + 5), true}} }
 	away := []Absence{{minute(10), minute(12), false}, {minute(12), minute(15), false}}
 	missed := func(name string, at int, stopped bool) events {
 		return events{
-			{Time: minute(at), Kind: memberstatus.MemberDown, Member: name, Stopped: stopped},
-			{Time: minute(at + 5), Kind: memberstatus.MemberUp, Member: name},
+			{Time: minute(at), Kind: membership.MemberDown, Member: name, Stopped: stopped},
+			{Time: minute(at + 5), Kind: membership.MemberUp, Member: name},
 		}
 	}
 	const outage, none = "1 outage, 5 min in all; not", "No outage on record; not"
@@ -32,7 +32,7 @@ func TestAbsences(t *testing.T) {
 		"power cut":     {servers{"a": down(10), "b": down(10), "c": down(10)}, false, nil, outage, "all its servers"},
 		"lost majority": {servers{"a": away, "b": down(10), "c": down(10)}, false, nil, outage, "b and c were down"},
 		"also recorded": {servers{"a": away, "b": away}, false,
-			events{{Time: minute(11), Kind: memberstatus.MemberOutage, LastedMs: 9000}}, outage, "no writes for 5 min"},
+			events{{Time: minute(11), Kind: membership.MemberOutage, LastedMs: 9000}}, outage, "no writes for 5 min"},
 		"cut off": {servers{"a": away, "b": nil, "c": nil}, false, missed("a", 10, false),
 			"No outage on record; this server served no client for 5 min", ""},
 		"nobody answers": {servers{"a": away}, false, nil, own, ""},
@@ -42,7 +42,7 @@ func TestAbsences(t *testing.T) {
 		"etcd is away":  {servers{"a": away, "b": away, "c": away}, true, nil, outage, "no writes"},
 		"a fourth one":  {servers{"a": away, "b": away, "c": away}, true, missed("d", 30, true), own, ""},
 		"before a move": {servers{"a": down(10), "b": down(10)}, false,
-			events{{Time: minute(30), Kind: memberstatus.MemberOutage, Command: "move"}}, none, ""},
+			events{{Time: minute(30), Kind: membership.MemberOutage, Command: "move"}}, none, ""},
 	} {
 		f := quietFacts(t)
 		f.Members, f.Attendance = c.events, Attendance{"a", c.absences, 3, c.external}

@@ -5,60 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
-
-// Entry describes one event, or several that belong together.
-type Entry struct {
-	// Time is the time of the first event.
-	Time time.Time `json:"time"`
-	Tone Tone      `json:"tone" enum:"good,bad,plain"`
-	Text string    `json:"text"`
-	// Severity is set if the entry is a problem that the doctor found.
-	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning"`
-	// Details are further lines.
-	Details []string `json:"details,omitempty"`
-	// Count is how many events it stands for.
-	Count int `json:"count" doc:"how many events it stands for"`
-	// Told means that the entry belongs to an Episode whose heading or details already say the same.
-	Told bool `json:"told,omitempty" doc:"its outage's text or details already say this"`
-}
-
-// Entry returns an entry for this event alone.
-func (h *Happening) Entry() Entry {
-	e := Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1}
-	note := h.Remark()
-	if h.Kind == hbasemodel.AnomalyRaised {
-		e.Text, note = textfmt.Capitalize(h.New)+" ("+h.Name+"): "+h.Note, ""
-		e.Severity = doctor.Severity(h.New)
-	}
-	switch length := textfmt.Duration(h.Over.Sub(h.Time)); {
-	case h.Over.IsZero():
-	case h.unseen:
-		e.Text += " (last seen after " + length + ")"
-	case h.Kind == hbasemodel.QuorumTrouble: // the counters say neither when it began nor how long it took
-		e.Text += " (at some point in the next " + length + ")"
-	default:
-		e.Text += " (resolved after " + length + ")"
-	}
-	if note != "" {
-		e.Details = append(e.Details, note)
-	}
-	if !h.Heard.IsZero() && !h.Crashed {
-		e.Details = append(e.Details,
-			"check its log at its last heartbeat, "+textfmt.Duration(h.Time.Sub(h.Heard))+" earlier")
-	}
-	if ready := describeReadiness(h.Readiness); ready != "" {
-		e.Details = append(e.Details, ready)
-	}
-	if h.By != "" {
-		e.Details = append(e.Details, "by "+short(h.By))
-	}
-	return e
-}
 
 // describeReadiness says when a master that became active was ready. It returns "" if that is not known. r may be nil.
 func describeReadiness(r *hbasemodel.Readiness) string {
@@ -99,14 +51,14 @@ func fold(events []event, pause time.Duration) (groups [][]event) {
 }
 
 // entry words a group of similar events.
-func (f *Facts) entry(group ...event) Entry {
+func (f *Facts) entry(group ...event) apitypes.Entry {
 	switch e := group[0]; {
 	case e.left != nil:
 		return f.lossEntry(group)
 	case e.member != nil:
 		return MemberEntry(*e.member)
 	case e.gap != "":
-		return Entry{Time: e.from, Tone: Plain, Text: e.gap.sentence() + f.lengths(group)}
+		return apitypes.Entry{Time: e.from, Tone: apitypes.Plain, Text: e.gap.sentence() + f.lengths(group)}
 	case e.start != nil:
 		return startEntry(e.start)
 	case e.restart != nil:
@@ -135,30 +87,30 @@ func distinct(events []event, name func(event) string) (names []string) {
 	return names
 }
 
-func rowsEntry(group []event) Entry {
+func rowsEntry(group []event) apitypes.Entry {
 	first := *group[0].row
 	if group[0].consequence() {
-		first.Note = first.problem.Summary + "."
+		first.Note = first.Finding.Summary + "."
 	}
-	e := first.Entry()
+	e := EntryOf(&first)
 	if len(group) == 1 {
 		return e
 	}
 	subjects := distinct(group, func(e event) string { return e.row.Who() })
-	if first.problem == nil && len(subjects) > 0 {
+	if first.Finding == nil && len(subjects) > 0 {
 		e.Text, e.Details = first.Words+": "+list(subjects), nil
 	}
 	e.Text, e.Count = e.Text+repeats(group, len(subjects)), len(group)
 	return e
 }
 
-func (f *Facts) lossEntry(group []event) Entry {
+func (f *Facts) lossEntry(group []event) apitypes.Entry {
 	first, last := group[0], group[len(group)-1].left
 	why := last.Words()
 	if last.Paused && last.Exit == "" {
 		why = "paused"
 	}
-	e := Entry{Time: first.from, Tone: toneOf(last), Count: len(group)}
+	e := apitypes.Entry{Time: first.from, Tone: toneOf(last), Count: len(group)}
 	e.Text = f.who(group) + ": " + why +
 		repeats(group, len(addresses(group)))
 	if last.Failed() {
@@ -199,7 +151,7 @@ func (f *Facts) lengths(gaps []event) string {
 	return " for " + list(all)
 }
 
-func startEntry(steps []event) Entry {
+func startEntry(steps []event) apitypes.Entry {
 	n := map[hbasemodel.EventKind]int{}
 	var parts, details []string
 	for _, e := range steps {
@@ -218,10 +170,10 @@ func startEntry(steps []event) Entry {
 		parts = append(parts, count(tables, "table", "tables"))
 	}
 	text := strings.TrimSuffix("Cluster started: "+list(parts), ": ")
-	return Entry{Time: steps[0].from, Tone: Good, Text: text, Details: details, Count: len(steps)}
+	return apitypes.Entry{Time: steps[0].from, Tone: apitypes.Good, Text: text, Details: details, Count: len(steps)}
 }
 
-func (f *Facts) restartEntry(series event) Entry {
+func (f *Facts) restartEntry(series event) apitypes.Entry {
 	gaps, steps := split(series.restart, func(e event) bool { return e.gap != "" })
 	stops, _ := split(steps, func(e event) bool { return e.stopped() != "" })
 	members, servers := split(stops, func(e event) bool { return e.member != nil })
@@ -247,5 +199,38 @@ func (f *Facts) restartEntry(series event) Entry {
 	for _, group := range fold(gaps, anyPause) {
 		text += "; " + string(group[0].gap) + f.lengths(group)
 	}
-	return Entry{Time: series.from, Tone: Plain, Text: text, Count: len(steps)}
+	return apitypes.Entry{Time: series.from, Tone: apitypes.Plain, Text: text, Count: len(steps)}
+}
+
+// EntryOf returns an entry for the event h alone.
+func EntryOf(h *apitypes.DescribedEvent) apitypes.Entry {
+	e := apitypes.Entry{Time: h.Time, Tone: h.Tone, Text: h.String(), Count: 1}
+	note := h.Remark()
+	if h.Kind == hbasemodel.AnomalyRaised {
+		e.Text, note = textfmt.Capitalize(h.New)+" ("+h.Name+"): "+h.Note, ""
+		e.Severity = doctor.Severity(h.New)
+	}
+	switch length := textfmt.Duration(h.Over.Sub(h.Time)); {
+	case h.Over.IsZero():
+	case h.EndUnseen:
+		e.Text += " (last seen after " + length + ")"
+	case h.Kind == hbasemodel.QuorumTrouble: // the counters say neither when it began nor how long it took
+		e.Text += " (at some point in the next " + length + ")"
+	default:
+		e.Text += " (resolved after " + length + ")"
+	}
+	if note != "" {
+		e.Details = append(e.Details, note)
+	}
+	if !h.Heard.IsZero() && !h.Crashed {
+		e.Details = append(e.Details,
+			"check its log at its last heartbeat, "+textfmt.Duration(h.Time.Sub(h.Heard))+" earlier")
+	}
+	if ready := describeReadiness(h.Readiness); ready != "" {
+		e.Details = append(e.Details, ready)
+	}
+	if h.By != "" {
+		e.Details = append(e.Details, "by "+serverstate.ShortName(h.By))
+	}
+	return e
 }

@@ -6,16 +6,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // episode words an outage. Its heading says what happened, and its details add the cause and the cure.
-func (f *Facts) episode(o *outage) Episode {
-	p := Episode{Entry: Entry{Time: o.from, Tone: Bad, Severity: o.severity, Count: len(o.events)}}
+func (f *Facts) episode(o *outage) apitypes.Outage {
+	p := apitypes.Outage{Entry: apitypes.Entry{Time: o.from, Tone: apitypes.Bad, Severity: o.severity, Count: len(o.events)}}
 	effect, cause := o.effect(), o.cause()
 	told := []event{effect, cause}
 	p.Text, p.Details = f.heading(o, effect)
@@ -163,7 +164,7 @@ func (f *Facts) happened(group []event) (text string, isState bool) {
 			return f.who(group) + verb + " lost" + repeats(group, len(names)), false
 		}
 		return f.who(group) + verb + " down", true
-	case e.member.Kind == memberstatus.MemberDown:
+	case e.member.Kind == membership.MemberDown:
 		return "Quorum member " + e.member.Member + " was out of service", true
 	default:
 		return f.entry(e).Text, false
@@ -184,7 +185,7 @@ func (f *Facts) describeCause(o *outage, cause event, named bool) []string {
 	switch e, group := cause, o.group(cause); {
 	case e.left != nil:
 		return f.describeLoss(group, o.from, named)
-	case named && e.member != nil && e.member.Kind == memberstatus.MemberDown && e.member.Reason != "":
+	case named && e.member != nil && e.member.Kind == membership.MemberDown && e.member.Reason != "":
 		return []string{"cause: " + e.member.Reason}
 	case named:
 		return nil

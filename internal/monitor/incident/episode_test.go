@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -35,7 +36,7 @@ func TestHeadingsSayWhatHappened(t *testing.T) {
 
 func TestOverview(t *testing.T) {
 	f := quietFacts(t)
-	f.To, f.Verdicts = minute(60), []Period{{minute(-9), minute(7), "healthy"}, {minute(50), minute(99), unchecked}}
+	f.To, f.Verdicts = minute(60), []apitypes.Period{{minute(-9), minute(7), "healthy"}, {minute(50), minute(99), unchecked}}
 	f.Problems = []Problem{
 		problem("A5", doctor.Critical, -5, 1), problem("M2", doctor.Critical, 52, 54),
 		problem("P3", doctor.Warning, 20, 30),

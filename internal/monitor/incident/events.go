@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
@@ -19,22 +20,22 @@ var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 type event struct {
 	from, until time.Time
 
-	row    *Happening
+	row    *apitypes.DescribedEvent
 	left   *hbasemodel.Leaver
-	member *memberstatus.MemberEvent
+	member *membership.MemberEvent
 	gap    gap
 	// start has the steps by which a cluster started, and restart those by which several servers restarted.
 	start, restart []event
 }
 
 // events returns the events in chronological order.
-func (f *Facts) events(rows []Happening) (all []event) {
+func (f *Facts) events(rows []apitypes.DescribedEvent) (all []event) {
 	all = f.departures(rows)
 	for n := range rows {
 		switch h := &rows[n]; {
 		case h.Cause != "", h.Kind == hbasemodel.MetaOpening, h.Kind == hbasemodel.MetaState,
 			h.Kind == hbasemodel.ProcedureEnded: // a departure, a gap or a procedure's start stands for these
-		case h.problem != nil:
+		case h.Finding != nil:
 			all = append(all, event{from: h.Time, until: cmp.Or(h.Over, forever), row: h})
 		default:
 			all = append(all, event{from: h.Time, until: h.Time, row: h})
@@ -52,7 +53,7 @@ func (f *Facts) events(rows []Happening) (all []event) {
 }
 
 // departures returns an event for each server that left. That of a region server lasts while the server is missed.
-func (f *Facts) departures(rows []Happening) (all []event) {
+func (f *Facts) departures(rows []apitypes.DescribedEvent) (all []event) {
 	missing, joined := serverstate.Missing(f.Snapshot, f.To), map[string][]time.Time{}
 	for _, h := range rows {
 		if h.Kind == hbasemodel.RegionServerOnline || h.Kind == hbasemodel.RegionServerRestarted {
@@ -72,12 +73,12 @@ func (f *Facts) departures(rows []Happening) (all []event) {
 }
 
 // stoppedWorking is lastSign. If the quorum does not tell that, it is when the doctor last found the server silent.
-func stoppedWorking(l *hbasemodel.Leaver, rows []Happening) time.Time {
+func stoppedWorking(l *hbasemodel.Leaver, rows []apitypes.DescribedEvent) time.Time {
 	if l.Cause != hbasemodel.CauseUnknown {
 		return lastSign(l)
 	}
 	for _, h := range rows { // the earliest first
-		silent := h.problem != nil && h.problem.Rule == "C1" && h.problem.Subject == l.Server.String()
+		silent := h.Finding != nil && h.Finding.Rule == "C1" && h.Finding.Subject == l.Server.String()
 		if silent && (h.Over.IsZero() || h.Over.After(l.Left.Add(-slack))) {
 			return h.Time
 		}
@@ -92,15 +93,15 @@ func (f *Facts) leavers() []*hbasemodel.Leaver {
 }
 
 // endOf returns when the quorum took writes again, or when a member that failed was back.
-func endOf(m memberstatus.MemberEvent, next []memberstatus.MemberEvent) time.Time {
-	if m.Kind == memberstatus.MemberOutage {
+func endOf(m membership.MemberEvent, next []membership.MemberEvent) time.Time {
+	if m.Kind == membership.MemberOutage {
 		return m.Time.Add(time.Duration(m.LastedMs) * time.Millisecond)
 	}
-	if m.Kind != memberstatus.MemberDown || m.Stopped {
+	if m.Kind != membership.MemberDown || m.Stopped {
 		return m.Time
 	}
 	for _, e := range next {
-		if e.Kind == memberstatus.MemberUp && e.Member == m.Member {
+		if e.Kind == membership.MemberUp && e.Member == m.Member {
 			return e.Time
 		}
 	}
@@ -146,7 +147,7 @@ func (e event) problem() *doctor.Anomaly {
 	if e.row == nil {
 		return nil
 	}
-	return e.row.problem
+	return e.row.Finding
 }
 
 // rule returns the rule of the doctor's finding, or "" if the event is something else.
@@ -193,9 +194,9 @@ func (e event) severity() doctor.Severity {
 		return e.problem().Severity
 	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
 		return doctor.Warning
-	case m == nil || memberTone(*m) != Bad || m.Kind == memberstatus.MemberRestored:
+	case m == nil || memberTone(*m) != apitypes.Bad || m.Kind == membership.MemberRestored:
 		return ""
-	case m.Kind == memberstatus.MemberOutage, m.Kind == memberstatus.MemberLost:
+	case m.Kind == membership.MemberOutage, m.Kind == membership.MemberLost:
 		return doctor.Critical
 	}
 	return doctor.Warning
@@ -208,13 +209,13 @@ func (e event) failure() bool { return e.severity() != "" }
 
 // unusual reports whether the event is bad news, although it is no failure.
 func (e event) unusual() bool {
-	return !e.failure() && (e.row != nil && e.row.Tone == Bad || e.member != nil && memberTone(*e.member) == Bad)
+	return !e.failure() && (e.row != nil && e.row.Tone == apitypes.Bad || e.member != nil && memberTone(*e.member) == apitypes.Bad)
 }
 
 // recovery reports whether a server has taken up work.
 func (e event) recovery() bool {
 	if e.member != nil {
-		return e.member.Kind == memberstatus.MemberUp || e.member.Kind == memberstatus.MemberLeads
+		return e.member.Kind == membership.MemberUp || e.member.Kind == membership.MemberLeads
 	}
 	return e.start != nil || e.is(hbasemodel.MasterElected, hbasemodel.BackupJoined, hbasemodel.RegionServerOnline,
 		hbasemodel.RegionServerRestarted, hbasemodel.MetaMoved)

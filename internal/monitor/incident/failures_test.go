@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -76,16 +75,16 @@ func TestHungServerIsDownUntilItIsBack(t *testing.T) {
 
 func TestMemberAndServerFailSeparately(t *testing.T) {
 	f := serverLeft(t, 1, crashAt(10))
-	f.Members = []memberstatus.MemberEvent{
-		{Time: minute(10).Add(-time.Second), Kind: memberstatus.MemberDown, Member: "n0"},
-		{Time: minute(12).Add(-time.Second), Kind: memberstatus.MemberUp, Member: "n0", LastedMs: 120_000},
+	f.Members = []membership.MemberEvent{
+		{Time: minute(10).Add(-time.Second), Kind: membership.MemberDown, Member: "n0"},
+		{Time: minute(12).Add(-time.Second), Kind: membership.MemberUp, Member: "n0", LastedMs: 120_000},
 	}
 	wantOutages(t, f, "n0 was out of service for 2 min.|probably “Quorum member n0 came back",
 		"was down for 3 min.|probably “Region server restarted")
 
 	// Without a majority, the quorum can be the cause.
-	f.Members = append(f.Members, memberstatus.MemberEvent{
-		Time: minute(10).Add(-time.Second), Kind: memberstatus.MemberOutage, LastedMs: 120_000,
+	f.Members = append(f.Members, membership.MemberEvent{
+		Time: minute(10).Add(-time.Second), Kind: membership.MemberOutage, LastedMs: 120_000,
 	})
 	wantOutages(t, f, "took no writes|n0 went down|crashed")
 }
@@ -105,7 +104,7 @@ func TestCrashDoesNotCauseAPause(t *testing.T) {
 }
 
 func TestRestoreIsNamed(t *testing.T) {
-	restore := []memberstatus.MemberEvent{{Time: minute(10), Kind: memberstatus.MemberRestored, From: minute(5)}}
+	restore := []membership.MemberEvent{{Time: minute(10), Kind: membership.MemberRestored, From: minute(5)}}
 	const named = "restored from a snapshot that was 5 min old"
 	f := serverLeft(t, 1, hbasemodel.Departure{Cause: hbasemodel.CauseShimDied, EndedBy: "restore", Left: minute(10)})
 	f.Members = restore
@@ -157,8 +156,8 @@ func TestWarningAboutAZnodeNamesItsChanges(t *testing.T) {
 		p.Znodes = []string{znode}
 		f.Problems, f.Events = []Problem{p}, []hbasemodel.Event{created(10, "innocent")}
 		f.Strangers = []Change{
-			{Time: minute(9), Kind: sourceapi.ZnodeCreated, Path: "/hbase/x"},
-			{Time: minute(20), Kind: sourceapi.ZnodeDeleted, Path: "/hbase/x"},
+			{Time: minute(9), Kind: hbasemodel.ZnodeCreated, Path: "/hbase/x"},
+			{Time: minute(20), Kind: hbasemodel.ZnodeDeleted, Path: "/hbase/x"},
 		}
 		if got := Tell(f).Outages[0].Details[1:]; !slices.Equal(got, want) {
 			t.Errorf("a warning about %s: got %q; want %q", znode, got, want)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
@@ -36,7 +37,7 @@ func masterGaps(s *hbasemodel.Snapshot) (gaps []event) {
 }
 
 // metaGaps returns the periods in which hbase:meta was not open on a working server.
-func metaGaps(s *hbasemodel.Snapshot, rows []Happening) (gaps []event) {
+func metaGaps(s *hbasemodel.Snapshot, rows []apitypes.DescribedEvent) (gaps []event) {
 	left := map[string]time.Time{}
 	for _, l := range s.Departures.Rows {
 		if l.Role == hbasemodel.RoleRegionServer {
@@ -57,7 +58,7 @@ func metaGaps(s *hbasemodel.Snapshot, rows []Happening) (gaps []event) {
 	host := "" // the server on which it was last open
 	for _, h := range rows {
 		switch {
-		case h.Topic != TopicMeta || h.Replica != 0:
+		case h.Topic != apitypes.TopicMeta || h.Replica != 0:
 		case h.Kind == hbasemodel.MetaMoved:
 			if h.Old != "" { // otherwise the cluster is new
 				add(h.Old, h.Time)
@@ -80,9 +81,9 @@ func metaGaps(s *hbasemodel.Snapshot, rows []Happening) (gaps []event) {
 
 // metaFailed returns when an outage of hbase:meta began that its znodes show from a time on. The doctor's calls may
 // have failed earlier, because a server that aborts stops serving long before it leaves.
-func metaFailed(rows []Happening, from time.Time) time.Time {
+func metaFailed(rows []apitypes.DescribedEvent, from time.Time) time.Time {
 	for _, h := range rows { // the earliest first
-		aboutMeta := h.problem != nil && slices.Contains(h.problem.Znodes, h.Cluster+"/meta-region-server")
+		aboutMeta := h.Finding != nil && slices.Contains(h.Finding.Znodes, h.Cluster+"/meta-region-server")
 		if aboutMeta && h.Time.Before(from) && (h.Over.IsZero() || !h.Over.Before(from)) {
 			return h.Time
 		}
@@ -98,7 +99,7 @@ const maxCensusDelay = 30 * time.Second
 func alignMeta(gaps, events []event) []event {
 	for n := range events {
 		e := &events[n]
-		if e.rule() != "A5" || e.problem().Subject != "hbase:meta" || e.row.unseen {
+		if e.rule() != "A5" || e.problem().Subject != "hbase:meta" || e.row.EndUnseen {
 			continue
 		}
 		overlaps := func(g event) bool { return g.from.Before(e.until) && e.from.Before(g.until) }

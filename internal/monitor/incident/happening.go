@@ -2,144 +2,91 @@ package incident
 
 import (
 	"cmp"
-	"strings"
 	"sync"
-	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// Topic is a group of event kinds by which users can filter.
-type Topic string
-
-// The topics, in the order in which a filter lists them.
-const (
-	TopicMaster      Topic = "masters"
-	TopicServer      Topic = "region servers"
-	TopicMeta        Topic = "hbase:meta"
-	TopicTable       Topic = "tables"
-	TopicReplication Topic = "replication"
-	TopicWork        Topic = "switches and work"
-	TopicAnomaly     Topic = "anomalies"
-	TopicCluster     Topic = "cluster"
-	TopicQuorum      Topic = "quorum"
-)
-
 // Topics lists all topics.
-var Topics = []Topic{
-	TopicMaster, TopicServer, TopicMeta, TopicTable, TopicReplication, TopicWork, TopicAnomaly, TopicCluster,
-	TopicQuorum,
+var Topics = []apitypes.Topic{
+	apitypes.TopicMaster, apitypes.TopicServer, apitypes.TopicMeta, apitypes.TopicTable, apitypes.TopicReplication, apitypes.TopicWork, apitypes.TopicAnomaly, apitypes.TopicCluster,
+	apitypes.TopicQuorum,
 }
-
-// Tone says whether an event is good news.
-type Tone string
-
-// The tones.
-const (
-	Good  Tone = "good"
-	Bad   Tone = "bad"
-	Plain Tone = "plain"
-)
 
 // wording is how a kind of event is shown to users.
 type wording struct {
-	topic Topic
-	tone  Tone
+	topic apitypes.Topic
+	tone  apitypes.Tone
 	words string
 }
 
 var wordings = map[hbasemodel.EventKind]wording{
-	hbasemodel.ClusterFound:     {TopicCluster, Good, "Cluster found"},
-	hbasemodel.ClusterLost:      {TopicCluster, Bad, "Cluster removed"},
-	hbasemodel.ClusterUp:        {TopicCluster, Good, "Cluster started"},
-	hbasemodel.ClusterDown:      {TopicCluster, Plain, "Cluster shut down"},
-	hbasemodel.ClusterIDChanged: {TopicCluster, Bad, "Cluster id changed"},
+	hbasemodel.ClusterFound:     {apitypes.TopicCluster, apitypes.Good, "Cluster found"},
+	hbasemodel.ClusterLost:      {apitypes.TopicCluster, apitypes.Bad, "Cluster removed"},
+	hbasemodel.ClusterUp:        {apitypes.TopicCluster, apitypes.Good, "Cluster started"},
+	hbasemodel.ClusterDown:      {apitypes.TopicCluster, apitypes.Plain, "Cluster shut down"},
+	hbasemodel.ClusterIDChanged: {apitypes.TopicCluster, apitypes.Bad, "Cluster id changed"},
 
-	hbasemodel.MasterElected:      {TopicMaster, Good, "Master became active"},
-	hbasemodel.MasterLost:         {TopicMaster, Bad, "Active master left"},
-	hbasemodel.BackupJoined:       {TopicMaster, Plain, "Backup master joined"},
-	hbasemodel.BackupLeft:         {TopicMaster, Plain, "Backup master left"},
-	hbasemodel.DepartureExplained: {TopicServer, Plain, "Cause found for"},
+	hbasemodel.MasterElected:      {apitypes.TopicMaster, apitypes.Good, "Master became active"},
+	hbasemodel.MasterLost:         {apitypes.TopicMaster, apitypes.Bad, "Active master left"},
+	hbasemodel.BackupJoined:       {apitypes.TopicMaster, apitypes.Plain, "Backup master joined"},
+	hbasemodel.BackupLeft:         {apitypes.TopicMaster, apitypes.Plain, "Backup master left"},
+	hbasemodel.DepartureExplained: {apitypes.TopicServer, apitypes.Plain, "Cause found for"},
 
-	hbasemodel.RegionServerOnline:    {TopicServer, Good, "Region server joined"},
-	hbasemodel.RegionServerRestarted: {TopicServer, Plain, "Region server restarted"},
-	hbasemodel.RegionServerOffline:   {TopicServer, Bad, "Region server left"},
-	hbasemodel.DrainStart:            {TopicServer, Plain, "Draining started"},
-	hbasemodel.DrainStop:             {TopicServer, Plain, "Draining ended"},
+	hbasemodel.RegionServerOnline:    {apitypes.TopicServer, apitypes.Good, "Region server joined"},
+	hbasemodel.RegionServerRestarted: {apitypes.TopicServer, apitypes.Plain, "Region server restarted"},
+	hbasemodel.RegionServerOffline:   {apitypes.TopicServer, apitypes.Bad, "Region server left"},
+	hbasemodel.DrainStart:            {apitypes.TopicServer, apitypes.Plain, "Draining started"},
+	hbasemodel.DrainStop:             {apitypes.TopicServer, apitypes.Plain, "Draining ended"},
 
-	hbasemodel.MetaMoved:   {TopicMeta, Good, "hbase:meta opened"},
-	hbasemodel.MetaOpening: {TopicMeta, Plain, "hbase:meta opening"},
-	hbasemodel.MetaState:   {TopicMeta, Plain, "hbase:meta changed state"},
-	hbasemodel.MetaLost:    {TopicMeta, Bad, "hbase:meta lost its location"},
+	hbasemodel.MetaMoved:   {apitypes.TopicMeta, apitypes.Good, "hbase:meta opened"},
+	hbasemodel.MetaOpening: {apitypes.TopicMeta, apitypes.Plain, "hbase:meta opening"},
+	hbasemodel.MetaState:   {apitypes.TopicMeta, apitypes.Plain, "hbase:meta changed state"},
+	hbasemodel.MetaLost:    {apitypes.TopicMeta, apitypes.Bad, "hbase:meta lost its location"},
 
-	hbasemodel.TableState:       {TopicTable, Plain, "Table"},
-	hbasemodel.NamespaceAdded:   {TopicTable, Plain, "Namespace added"},
-	hbasemodel.NamespaceRemoved: {TopicTable, Plain, "Namespace removed"},
+	hbasemodel.TableState:       {apitypes.TopicTable, apitypes.Plain, "Table"},
+	hbasemodel.NamespaceAdded:   {apitypes.TopicTable, apitypes.Plain, "Namespace added"},
+	hbasemodel.NamespaceRemoved: {apitypes.TopicTable, apitypes.Plain, "Namespace removed"},
 
-	hbasemodel.PeerAdded:    {TopicReplication, Plain, "Peer added"},
-	hbasemodel.PeerRemoved:  {TopicReplication, Plain, "Peer removed"},
-	hbasemodel.PeerState:    {TopicReplication, Plain, "Peer"},
-	hbasemodel.QueueClaimed: {TopicReplication, Plain, "Queue claimed"},
+	hbasemodel.PeerAdded:    {apitypes.TopicReplication, apitypes.Plain, "Peer added"},
+	hbasemodel.PeerRemoved:  {apitypes.TopicReplication, apitypes.Plain, "Peer removed"},
+	hbasemodel.PeerState:    {apitypes.TopicReplication, apitypes.Plain, "Peer"},
+	hbasemodel.QueueClaimed: {apitypes.TopicReplication, apitypes.Plain, "Queue claimed"},
 
-	hbasemodel.SwitchFlip:       {TopicWork, Plain, "Switch"},
-	hbasemodel.ProcedureStarted: {TopicWork, Plain, "Procedure started"},
-	hbasemodel.ProcedureEnded:   {TopicWork, Plain, "Procedure ended"},
-	hbasemodel.ProcedureAborted: {TopicWork, Bad, "Procedure aborted"},
-	hbasemodel.MaintenanceStart: {TopicWork, Plain, "Maintenance started"},
-	hbasemodel.MaintenanceStop:  {TopicWork, Plain, "Maintenance ended"},
+	hbasemodel.SwitchFlip:       {apitypes.TopicWork, apitypes.Plain, "Switch"},
+	hbasemodel.ProcedureStarted: {apitypes.TopicWork, apitypes.Plain, "Procedure started"},
+	hbasemodel.ProcedureEnded:   {apitypes.TopicWork, apitypes.Plain, "Procedure ended"},
+	hbasemodel.ProcedureAborted: {apitypes.TopicWork, apitypes.Bad, "Procedure aborted"},
+	hbasemodel.MaintenanceStart: {apitypes.TopicWork, apitypes.Plain, "Maintenance started"},
+	hbasemodel.MaintenanceStop:  {apitypes.TopicWork, apitypes.Plain, "Maintenance ended"},
 
-	hbasemodel.AnomalyRaised:   {TopicAnomaly, Bad, "Problem"},
-	hbasemodel.AnomalyCleared:  {TopicAnomaly, Plain, "Resolved"},
-	hbasemodel.AnomalyDoubtful: {TopicAnomaly, Plain, "Can no longer check"},
-	hbasemodel.ZnodeBroken:     {TopicAnomaly, Bad, "Unreadable znode"},
+	hbasemodel.AnomalyRaised:   {apitypes.TopicAnomaly, apitypes.Bad, "Problem"},
+	hbasemodel.AnomalyCleared:  {apitypes.TopicAnomaly, apitypes.Plain, "Resolved"},
+	hbasemodel.AnomalyDoubtful: {apitypes.TopicAnomaly, apitypes.Plain, "Can no longer check"},
+	hbasemodel.ZnodeBroken:     {apitypes.TopicAnomaly, apitypes.Bad, "Unreadable znode"},
 
-	hbasemodel.OutageSeen:    {TopicQuorum, Bad, "Gap in the history"},
-	hbasemodel.QuorumTrouble: {TopicQuorum, Bad, "The quorum had trouble"},
-	hbasemodel.ZnodeChanged:  {TopicCluster, Bad, "Znode"},
+	hbasemodel.OutageSeen:    {apitypes.TopicQuorum, apitypes.Bad, "Gap in the history"},
+	hbasemodel.QuorumTrouble: {apitypes.TopicQuorum, apitypes.Bad, "The quorum had trouble"},
+	hbasemodel.ZnodeChanged:  {apitypes.TopicCluster, apitypes.Bad, "Znode"},
 }
 
-// Happening is an event, worded for users.
-type Happening struct {
-	hbasemodel.Event
-	Topic Topic `json:"topic"`
-	Tone  Tone  `json:"tone" enum:"good,bad,plain"`
-	// Words says what happened, and Subject names the server or object. Change is "old → new", if that adds
-	// information.
-	Words   string `json:"words"`
-	Subject string `json:"subject"`
-	Change  string `json:"change,omitempty"`
-	// By is the client that made the change: the name of a server of the cluster, or else its session, address and
-	// user, as far as they are known.
-	By string `json:"by,omitempty"`
-	// Heard is the last sign of life of a server that left. It is the time to look for in the server's log.
-	Heard time.Time `json:"heard,omitzero"`
-	// Over is when an anomaly was resolved. It is zero while the anomaly lasts.
-	Over time.Time `json:"over,omitzero"`
-	// Readiness says when a master that became active was ready. Only an Incident sets it, and only if it is known.
-	Readiness *hbasemodel.Readiness `json:"readiness,omitempty" doc:"when a master that became active was ready"`
-
-	// Only an Incident sets these. problem is the doctor's finding, and created means that a client created the table.
-	problem *doctor.Anomaly
-	created bool
-	unseen  bool // see Problem
-}
-
-// NewHappening puts an event into words.
-func NewHappening(e hbasemodel.Event) Happening {
+// Describe puts an event into words.
+func Describe(e hbasemodel.Event) apitypes.DescribedEvent {
 	t, ok := wordings[e.Kind]
 	if !ok {
-		t = wording{TopicCluster, Plain, string(e.Kind)}
+		t = wording{apitypes.TopicCluster, apitypes.Plain, string(e.Kind)}
 	}
-	h := Happening{Event: e, Topic: t.topic, Tone: t.tone, Words: t.words, Subject: e.Name}
+	h := apitypes.DescribedEvent{Event: e, Topic: t.topic, Tone: t.tone, Words: t.words, Subject: e.Name}
 	if e.Server.Host != "" {
 		h.Subject = e.Server.String()
 	}
 	switch {
 	case e.Kind == hbasemodel.AnomalyRaised, e.Kind == hbasemodel.AnomalyCleared, e.Kind == hbasemodel.AnomalyDoubtful:
 		h.Subject = ruleName(e.Name)
-	case replaces(e.Kind):
+	case serverstate.Replaces(e.Kind):
 		if e.Old != "" && e.Old != h.Subject {
 			h.Change = "before: " + e.Old
 		}
@@ -150,7 +97,7 @@ func NewHappening(e hbasemodel.Event) Happening {
 	case e.Old != "":
 		h.Change = e.Old + " → gone"
 	}
-	if h.Subject == "" && h.Topic != TopicQuorum {
+	if h.Subject == "" && h.Topic != apitypes.TopicQuorum {
 		h.Subject = e.Cluster
 	}
 	if e.Cause != "" {
@@ -162,22 +109,14 @@ func NewHappening(e hbasemodel.Event) Happening {
 	return h
 }
 
-// elected reports whether a backup master has left because it became active.
-func elected(e hbasemodel.Event) bool {
-	return e.Kind == hbasemodel.BackupLeft && e.Cause == hbasemodel.CauseWithdrawn
-}
 
-// replaces reports whether an event's Old is the server that was there before.
-func replaces(kind hbasemodel.EventKind) bool {
-	return kind == hbasemodel.MasterElected || kind == hbasemodel.RegionServerRestarted || kind == hbasemodel.MetaMoved
-}
 
 // toneOf returns Bad unless the departure may have been a normal stop.
-func toneOf(l *hbasemodel.Leaver) Tone {
+func toneOf(l *hbasemodel.Leaver) apitypes.Tone {
 	if serverstate.Unplanned(l) {
-		return Bad
+		return apitypes.Bad
 	}
-	return Plain
+	return apitypes.Plain
 }
 
 // ruleName returns a rule's ID and name.
@@ -192,48 +131,3 @@ var ruleNames = sync.OnceValue(func() map[string]string {
 	}
 	return names
 })
-
-// Who returns the subject, with a server's name shortened to host:port.
-func (h *Happening) Who() string { return short(h.Subject) }
-
-// Why returns the cause in words, such as "crashed", or "" if no server has left.
-func (h *Happening) Why() string {
-	switch {
-	case h.Cause == "":
-		return ""
-	case elected(h.Event):
-		return "elected"
-	}
-	return serverstate.LeaverOf(h.Event).Words()
-}
-
-// Remark returns Note, without the words that Why already says.
-func (h *Happening) Remark() string { return strings.TrimPrefix(h.Note, h.Why()+": ") }
-
-// Replaces reports whether Change names the predecessor of the subject.
-func (h *Happening) Replaces() bool { return replaces(h.Kind) && h.Change != "" }
-
-// Detail returns Change, without the parts that Words already says.
-func (h *Happening) Detail() string {
-	switch {
-	case h.Kind == hbasemodel.RegionServerRestarted, h.Kind == hbasemodel.TableState && h.Words != "Table":
-		return ""
-	case h.Replaces():
-		return "was " + short(h.Old)
-	}
-	return h.Change
-}
-
-// String returns the event as one line.
-func (h *Happening) String() string {
-	text := h.Words
-	if who := h.Who(); who != "" {
-		text += ": " + who
-	}
-	for _, more := range []string{h.Detail(), h.Why()} {
-		if more != "" {
-			text += ", " + more
-		}
-	}
-	return text
-}

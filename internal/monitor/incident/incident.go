@@ -3,9 +3,10 @@ package incident
 import (
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
@@ -27,12 +28,12 @@ type Facts struct {
 	// Problems are open at To, the worst first, or were resolved after From.
 	Problems []Problem
 	// Verdicts cover the time that was watched, in chronological order.
-	Verdicts []Period
+	Verdicts []apitypes.Period
 	// Forgotten means that Problems may lack some.
 	Forgotten bool
 
 	// Members are the quorum's own events, and MemberProblems its problems at To. MemberPast ended before To.
-	Members        []memberstatus.MemberEvent
+	Members        []membership.MemberEvent
 	MemberProblems []doctor.Anomaly
 	MemberPast     []Problem
 	Attendance     Attendance
@@ -52,7 +53,7 @@ type Problem struct {
 type Change struct {
 	Time              time.Time
 	Zxid              int64
-	Kind              sourceapi.ChangeKind
+	Kind              hbasemodel.ChangeKind
 	Path, By, Meaning string
 }
 
@@ -60,21 +61,13 @@ type Change struct {
 type Story struct {
 	Overview               string
 	Severity               doctor.Severity
-	Verdicts               []Period
-	Outages                []Episode
-	Open, Unusual, Routine []Entry
-	Members                []Entry
+	Verdicts               []apitypes.Period
+	Outages                []apitypes.Outage
+	Open, Unusual, Routine []apitypes.Entry
+	Members                []apitypes.Entry
 	Omitted                int
-	Rows                   []Happening
+	Rows                   []apitypes.DescribedEvent
 	Normal, Untold         []string
-}
-
-// Episode is an outage. Its Entry says what happened and for how long, and has its cause and its cure as details.
-type Episode struct {
-	Entry
-	// Until is zero if it is not over.
-	Until   time.Time `json:"until,omitzero" doc:"missing if it is not over"`
-	Entries []Entry   `json:"entries,omitempty" doc:"what happened in it"`
 }
 
 // Tell returns the story of the facts.

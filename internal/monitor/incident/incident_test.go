@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -89,9 +90,9 @@ func TestRestartsOfMembers(t *testing.T) {
 		for n := range 6 {
 			name := fmt.Sprint("zk", n%3)
 			f.Members = append(f.Members,
-				memberstatus.MemberEvent{Time: minute(2 * n), Kind: memberstatus.MemberDown, Member: name, Stopped: clean},
-				memberstatus.MemberEvent{Time: minute(2 * n), Kind: memberstatus.MemberLeads, Member: "other"},
-				memberstatus.MemberEvent{Time: minute(2*n + 1), Kind: memberstatus.MemberUp, Member: name})
+				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberDown, Member: name, Stopped: clean},
+				membership.MemberEvent{Time: minute(2 * n), Kind: membership.MemberLeads, Member: "other"},
+				membership.MemberEvent{Time: minute(2*n + 1), Kind: membership.MemberUp, Member: name})
 		}
 		const want = "Rolling restart of 3 quorum members in 11 min (6 restarts)"
 		got := Tell(f)
@@ -127,7 +128,7 @@ func TestEndedProblemsOfTheQuorum(t *testing.T) {
 
 func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 	f := quietFacts(t)
-	f.Verdicts = []Period{{minute(30), minute(40), "healthy"}, {minute(50), minute(700), "healthy"}}
+	f.Verdicts = []apitypes.Period{{minute(30), minute(40), "healthy"}, {minute(50), minute(700), "healthy"}}
 	f.Problems = []Problem{problem("R13", doctor.Warning, -5, 20), problem("M2", doctor.Critical, 5, 10)}
 	f.Problems = append(f.Problems, problem("A5", doctor.Critical, 40, 50)) // nobody watched
 	var got string
@@ -150,7 +151,7 @@ func TestForgottenProblemsAreNotDenied(t *testing.T) {
 }
 
 func TestStartSaysWhenTheMasterWasReady(t *testing.T) {
-	elected := Happening{Readiness: &hbasemodel.Readiness{State: hbasemodel.MasterReady, AfterMs: 24_000}}
+	elected := apitypes.DescribedEvent{Readiness: &hbasemodel.Readiness{State: hbasemodel.MasterReady, AfterMs: 24_000}}
 	elected.Kind = hbasemodel.MasterElected
 	const want = "the master was ready after 24 s"
 	if got := strings.Join(startEntry([]event{{row: &elected}}).Details, "; "); got != want {

@@ -8,10 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // describeLoad says how busy the quorum was. It returns "" if that is not known.
@@ -42,7 +43,7 @@ func (f *Facts) describeLoad() string {
 }
 
 // troubleRows returns a row for each trouble of a member, however many minutes it lasted.
-func (f *Facts) troubleRows() (rows []Happening) {
+func (f *Facts) troubleRows() (rows []apitypes.DescribedEvent) {
 	for _, member := range slices.Sorted(maps.Keys(f.Loads)) {
 		open := -1 // the row of the current trouble
 		for _, l := range f.Loads[member] {
@@ -56,7 +57,7 @@ func (f *Facts) troubleRows() (rows []Happening) {
 			if open < 0 && note != "" {
 				open = len(rows)
 				trouble := hbasemodel.Event{Kind: hbasemodel.QuorumTrouble, Time: l.At, Note: note}
-				rows = append(rows, NewHappening(trouble))
+				rows = append(rows, Describe(trouble))
 			}
 		}
 	}
@@ -68,11 +69,11 @@ func (f *Facts) troubleRows() (rows []Happening) {
 func (f *Facts) unexplained(member string, l sourceapi.Load) sourceapi.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))
-		own := e.Member == member && (e.Stopped || e.Kind == memberstatus.MemberUp)
+		own := e.Member == member && (e.Stopped || e.Kind == membership.MemberUp)
 		if during && (own || e.Stopped) {
 			l.Leaders = 0
 		}
-		if during && e.Kind == memberstatus.MemberLeads && l.Leaders > 0 {
+		if during && e.Kind == membership.MemberLeads && l.Leaders > 0 {
 			l.Leaders--
 		}
 		if during && own {

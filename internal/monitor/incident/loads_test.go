@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // loaded has the loads of members by their names.
@@ -23,7 +23,7 @@ func TestTroubles(t *testing.T) {
 		"b": {slow},
 	} {
 		f := quietFacts(t)
-		f.Members = []memberstatus.MemberEvent{{Time: minute(1), Member: stopped, Stopped: stopped != ""}}
+		f.Members = []membership.MemberEvent{{Time: minute(1), Member: stopped, Stopped: stopped != ""}}
 		f.Loads = loaded{"b": {
 			{At: minute(0)}, {At: minute(1), Leaders: 1, Away: 1500 * time.Millisecond},
 			{At: minute(2), SlowWrites: 2}, {At: minute(3), SlowWrites: 2}, {At: minute(4), Slow: 1},
@@ -59,8 +59,8 @@ func TestElectionIsOneRow(t *testing.T) {
 		3: {"The quorum had trouble (at some point in the next 60 s)", "at b, etcd changed its leader twice"},
 	} {
 		f := quietFacts(t)
-		f.Members = []memberstatus.MemberEvent{
-			{Time: minute(1).Add(30 * time.Second), Kind: memberstatus.MemberLeads, Member: "b", LastedMs: 21},
+		f.Members = []membership.MemberEvent{
+			{Time: minute(1).Add(30 * time.Second), Kind: membership.MemberLeads, Member: "b", LastedMs: 21},
 		}
 		f.Loads = loaded{"b": {{At: minute(1), Leaders: changes}, {At: minute(2)}}}
 		story := Tell(f)

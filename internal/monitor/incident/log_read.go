@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
@@ -22,7 +23,7 @@ type LogRecord struct {
 	// Assessment is that at the end. Its State is empty if that moment was not watched.
 	Assessment
 	// Verdicts cover the time that was watched, in chronological order.
-	Verdicts []Period
+	Verdicts []apitypes.Period
 	// Ended are the problems that were resolved or went out of sight, in the order of their ends.
 	Ended []Problem
 	// Masters has the last readiness of each master, by epoch.
@@ -68,7 +69,7 @@ func (b *FindingLog) Read(from, to time.Time) map[string]LogRecord {
 func (r *LogRecord) add(e entry, from, until time.Time) {
 	switch {
 	case e.State != "" && until.After(from):
-		r.Verdicts = append(r.Verdicts, Period{From: from, Until: until, State: e.State})
+		r.Verdicts = append(r.Verdicts, apitypes.Period{From: from, Until: until, State: e.State})
 	case e.Found != nil && !e.Found.Early:
 		r.see(unpack(*e.Found), until)
 	case e.Masters != nil && r.Masters == nil:
@@ -148,7 +149,7 @@ func (r *LogRecord) finish(to time.Time) {
 	}
 	r.open = nil
 	slices.SortStableFunc(r.Ended, func(a, b Problem) int { return a.Over.Compare(b.Over) })
-	slices.SortStableFunc(r.Verdicts, func(a, b Period) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(r.Verdicts, func(a, b apitypes.Period) int { return a.From.Compare(b.From) })
 	slices.SortStableFunc(r.Found, func(a, b doctor.Anomaly) int { // causes before their consequences
 		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), cmp.Compare(a.Cause, b.Cause), a.Since.Compare(b.Since))
 	})
@@ -156,7 +157,7 @@ func (r *LogRecord) finish(to time.Time) {
 
 // Watched reports whether the doctor watched without a break between two times.
 func (r *LogRecord) Watched(from, until time.Time) bool {
-	first, _ := slices.BinarySearchFunc(r.Verdicts, from, func(p Period, t time.Time) int {
+	first, _ := slices.BinarySearchFunc(r.Verdicts, from, func(p apitypes.Period, t time.Time) int {
 		return p.Until.Compare(t)
 	})
 	for _, p := range r.Verdicts[first:] {

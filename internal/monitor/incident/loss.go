@@ -6,34 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
-
-// Loss is one or more servers of the same role that left together, for the same reason.
-type Loss struct {
-	// Time is when the first of them left, and Until when the last one did.
-	Time  time.Time       `json:"time"`
-	Until time.Time       `json:"until"`
-	Role  hbasemodel.Role `json:"role" enum:"master,backup-master,region-server"`
-	// Who names them, or says what they share if they are many.
-	Who string `json:"who" doc:"their names, or what they share if they are many"`
-	// Why is their cause in words, such as "crashed".
-	Why string `json:"why"`
-	// Count is how many departures there were, and Down is how many of the servers are not back.
-	Count int `json:"count"`
-	Down  int `json:"down" doc:"how many of them are not back"`
-	// Repeated means that one of the servers came back and left again within the Loss.
-	Repeated bool `json:"repeated,omitempty" doc:"one of the servers left more than once"`
-	// Status is "back", "still down", "3 still down", "drained before" or "came back, and left again". It is empty if
-	// their names are not known.
-	Status string `json:"status,omitempty" doc:"whether they are back, in words"`
-	// Explanation is the explanation of the last departure.
-	Explanation string `json:"explanation"`
-	// Leavers are the servers, the last to leave first.
-	Leavers []*hbasemodel.Leaver `json:"-"`
-}
 
 // burstInterval is the longest pause between events that belong together. The sessions of servers that fall silent at
 // the same moment expire within a third of their timeout.
@@ -41,13 +18,13 @@ const burstInterval = time.Minute
 
 // Losses groups departures. Both leavers and the result have the latest first. sessions give the addresses and members
 // of the live servers, and may be nil.
-func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*Loss {
-	all, open, down := []*Loss{}, map[string]*Loss{}, serverstate.Down(s)
+func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*apitypes.Loss {
+	all, open, down := []*apitypes.Loss{}, map[string]*apitypes.Loss{}, serverstate.Down(s)
 	for _, l := range leavers {
 		why, key := l.Words(), serverstate.Fate(l)
 		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > burstInterval {
-			loss = &Loss{Until: l.Left, Role: l.Role, Why: why}
+			loss = &apitypes.Loss{Until: l.Left, Role: l.Role, Why: why}
 			loss.Explanation = strings.TrimPrefix(l.Explanation, why+": ")
 			open[key], all = loss, append(all, loss)
 		}
@@ -62,40 +39,13 @@ func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hb
 	}
 	for _, loss := range all {
 		loss.Who = who(s, loss.Leavers, sessions)
-		loss.setStatus(absent)
+		setStatus(loss, absent)
 	}
 	return all
 }
 
-// setStatus sets Status and Repeated. absent has the addresses of all servers that are down now.
-func (l *Loss) setStatus(absent map[string]bool) {
-	servers, again := map[string]bool{}, 0
-	for _, leaver := range l.Leavers {
-		name := address(leaver)
-		if !servers[name] && absent[name] {
-			again++
-		}
-		servers[name] = true
-	}
-	l.Repeated = len(servers) < l.Count
-	switch {
-	case l.Down > 0 && !slices.ContainsFunc(l.Leavers, func(l *hbasemodel.Leaver) bool { return !l.Drained }):
-		l.Status = "drained before"
-	case l.Down == len(servers):
-		l.Status = "still down"
-	case l.Down > 0:
-		l.Status = textfmt.Number(l.Down) + " still down"
-	case again == len(servers):
-		l.Status = "came back, and left again"
-	case again > 0:
-		l.Status = "came back, and " + textfmt.Number(again) + " left again"
-	case !slices.ContainsFunc(l.Leavers, nameless):
-		l.Status = "back"
-	}
-}
-
 // When says when the servers left, with stamp as the format of times. It ends with the time of the last departure.
-func When(l *Loss, stamp func(time.Time) string) string {
+func When(l *apitypes.Loss, stamp func(time.Time) string) string {
 	switch {
 	case l.Repeated:
 		return textfmt.Times(l.Count) + ", last at " + stamp(l.Until)
@@ -148,9 +98,6 @@ func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbase
 	return serverstate.FindSharedDomains(affected, others).Describe(len(names), "region servers")
 }
 
-// Failed reports whether the servers failed. See hbasemodel.Departure.Failed.
-func (l *Loss) Failed() bool { return l.Leavers[0].Failed() }
-
 // lastSign returns when a server that has left was last known to work. ZooKeeper does not record that, so it is
 // estimated from the session timeout.
 func lastSign(l *hbasemodel.Leaver) time.Time {
@@ -163,4 +110,31 @@ func lastSign(l *hbasemodel.Leaver) time.Time {
 		return l.Left
 	}
 	return l.Left.Add(-time.Duration(l.TimeoutMs) * time.Millisecond)
+}
+
+// setStatus sets Status and Repeated. absent has the addresses of all servers that are down now.
+func setStatus(l *apitypes.Loss, absent map[string]bool) {
+	servers, again := map[string]bool{}, 0
+	for _, leaver := range l.Leavers {
+		name := address(leaver)
+		if !servers[name] && absent[name] {
+			again++
+		}
+		servers[name] = true
+	}
+	l.Repeated = len(servers) < l.Count
+	switch {
+	case l.Down > 0 && !slices.ContainsFunc(l.Leavers, func(l *hbasemodel.Leaver) bool { return !l.Drained }):
+		l.Status = "drained before"
+	case l.Down == len(servers):
+		l.Status = "still down"
+	case l.Down > 0:
+		l.Status = textfmt.Number(l.Down) + " still down"
+	case again == len(servers):
+		l.Status = "came back, and left again"
+	case again > 0:
+		l.Status = "came back, and " + textfmt.Number(again) + " left again"
+	case !slices.ContainsFunc(l.Leavers, nameless):
+		l.Status = "back"
+	}
 }

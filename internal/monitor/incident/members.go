@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -25,7 +27,7 @@ func (f *Facts) memberFindings() (all []event) {
 }
 
 // memberEntries words each of the quorum's events and ended problems, in chronological order.
-func (f *Facts) memberEntries() (all []Entry) {
+func (f *Facts) memberEntries() (all []apitypes.Entry) {
 	events := f.memberFindings()
 	for _, m := range f.Members {
 		events = append(events, event{from: m.Time, member: &m})
@@ -38,7 +40,7 @@ func (f *Facts) memberEntries() (all []Entry) {
 
 // describeMove describes an outage that the operator has planned, as a clause about the quorum. It returns "" for
 // other events.
-func describeMove(e memberstatus.MemberEvent) string {
+func describeMove(e membership.MemberEvent) string {
 	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	switch e.Command {
 	case "move":
@@ -51,22 +53,22 @@ func describeMove(e memberstatus.MemberEvent) string {
 	return ""
 }
 
-func memberTone(e memberstatus.MemberEvent) Tone {
+func memberTone(e membership.MemberEvent) apitypes.Tone {
 	switch {
-	case describeMove(e) != "", e.Stopped, e.Kind == memberstatus.MemberLeads:
-		return Plain
-	case e.Kind == memberstatus.MemberUp && !e.Replaced:
-		return Good
+	case describeMove(e) != "", e.Stopped, e.Kind == membership.MemberLeads:
+		return apitypes.Plain
+	case e.Kind == membership.MemberUp && !e.Replaced:
+		return apitypes.Good
 	}
-	return Bad
+	return apitypes.Bad
 }
 
 // MemberEntry words an event of the quorum itself.
-func MemberEntry(e memberstatus.MemberEvent) Entry {
+func MemberEntry(e membership.MemberEvent) apitypes.Entry {
 	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
-	entry := Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
+	entry := apitypes.Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
 	switch e.Kind {
-	case memberstatus.MemberDown:
+	case membership.MemberDown:
 		entry.Text = "Quorum member " + e.Member + " went down"
 		switch {
 		case e.Stopped:
@@ -74,7 +76,7 @@ func MemberEntry(e memberstatus.MemberEvent) Entry {
 		case memberstatus.SaysAside(e.Reason):
 			entry.Text = "Quorum member " + e.Member + " left its clients to the others"
 		}
-	case memberstatus.MemberUp:
+	case membership.MemberUp:
 		entry.Text = "Quorum member " + e.Member + " joined"
 		if e.LastedMs > 0 {
 			entry.Text = fmt.Sprintf("Quorum member %s came back after %s", e.Member, lasted)
@@ -82,22 +84,22 @@ func MemberEntry(e memberstatus.MemberEvent) Entry {
 		if e.Replaced {
 			entry.Text += ", and was replaced with a new copy of the data"
 		}
-	case memberstatus.MemberLost:
+	case membership.MemberLost:
 		entry.Text = "The quorum went back in time"
 		if e.Command == "survive" {
 			entry.Text = "The quorum may have lost writes between " + stamp(e.From) + " and " + stamp(e.To)
 		} else if !e.To.IsZero() {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
-	case memberstatus.MemberRestored:
+	case membership.MemberRestored:
 		entry.Text = "The quorum was restored from a snapshot that was " + textfmt.Duration(max(e.Time.Sub(e.From), 0)) +
 			" old"
-	case memberstatus.MemberLeads:
+	case membership.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"
 		if e.LastedMs > 0 {
 			entry.Text += "; the election took " + lasted
 		}
-	case memberstatus.MemberOutage:
+	case membership.MemberOutage:
 		entry.Text = "The quorum took no writes for " + lasted
 	}
 	if e.Reason != "" {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
@@ -22,14 +21,6 @@ func address(l *hbasemodel.Leaver) string {
 		return l.Name
 	}
 	return l.Server.Address()
-}
-
-// short returns host:port for the full name of a server, and any other text as it is.
-func short(name string) string {
-	if server, err := payload.ParseServerName(name); err == nil {
-		return server.Address()
-	}
-	return name
 }
 
 // list returns "a", "a and b", "a, b and c", or "a, b, c and 2 more".

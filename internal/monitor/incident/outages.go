@@ -267,7 +267,7 @@ func (o *outage) worstUntil() (until time.Time) {
 func (o *outage) unseen() bool {
 	until := o.worstUntil()
 	return slices.ContainsFunc(o.events, func(e event) bool {
-		return e.row != nil && e.row.unseen && e.until.Equal(until)
+		return e.row != nil && e.row.EndUnseen && e.until.Equal(until)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -14,13 +15,13 @@ import (
 
 // overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
 func (f *Facts) overview(outages []*outage, events []event) string {
-	var critical []Period
+	var critical []apitypes.Period
 	atLeast := ""
 	for _, o := range outages {
 		if o.severity != doctor.Critical {
 			continue
 		}
-		critical = append(critical, Period{From: o.from, Until: o.worstUntil()})
+		critical = append(critical, apitypes.Period{From: o.from, Until: o.worstUntil()})
 		atLeast = cmp.Or(atLeast, o.atLeast())
 	}
 	var parts []string
@@ -51,18 +52,18 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 
 // unreadRows says what kept clients from their rows outside the critical periods, or returns "". Nobody records when
 // the regions of a failed server opened again.
-func (f *Facts) unreadRows(events []event, critical []Period) string {
-	var gaps []Period
+func (f *Facts) unreadRows(events []event, critical []apitypes.Period) string {
+	var gaps []apitypes.Period
 	failed := map[string]bool{}
 	for _, e := range events {
 		if e.gap == noMeta {
-			gaps = append(gaps, Period{From: e.from, Until: e.until})
+			gaps = append(gaps, apitypes.Period{From: e.from, Until: e.until})
 		}
 		if l := e.left; l != nil && l.Role == hbasemodel.RoleRegionServer && l.Failed() && !l.Drained {
 			failed[address(l)] = true
 		}
 	}
-	both := slices.SortedFunc(slices.Values(slices.Concat(gaps, critical)), func(a, b Period) int {
+	both := slices.SortedFunc(slices.Values(slices.Concat(gaps, critical)), func(a, b apitypes.Period) int {
 		return a.From.Compare(b.From)
 	})
 	switch {
@@ -75,7 +76,7 @@ func (f *Facts) unreadRows(events []event, critical []Period) string {
 }
 
 // total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.
-func (f *Facts) total(periods []Period) (sum time.Duration) {
+func (f *Facts) total(periods []apitypes.Period) (sum time.Duration) {
 	reached := f.From
 	for _, p := range periods {
 		if from, until := later(p.From, reached), earlier(p.Until, f.To); until.After(from) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
@@ -19,12 +20,12 @@ func (f *Facts) normal(story *Story) []string {
 		return all
 	}
 	happened := func(kinds ...hbasemodel.EventKind) bool {
-		return slices.ContainsFunc(story.Rows, func(h Happening) bool { return slices.Contains(kinds, h.Kind) })
+		return slices.ContainsFunc(story.Rows, func(h apitypes.DescribedEvent) bool { return slices.Contains(kinds, h.Kind) })
 	}
 	lost := func(role hbasemodel.Role) bool {
 		return slices.ContainsFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return l.Role == role })
 	}
-	alarmed := slices.ContainsFunc(story.Verdicts, func(p Period) bool {
+	alarmed := slices.ContainsFunc(story.Verdicts, func(p apitypes.Period) bool {
 		return worse("", doctor.Severity(p.State)) != ""
 	})
 	if !f.Forgotten && !alarmed && len(story.Open)+len(story.Outages)+len(f.memberFindings()) == 0 {
@@ -38,7 +39,7 @@ func (f *Facts) normal(story *Story) []string {
 		all = append(all, "No region server was lost; "+count(up, "was", "were")+" up at the end.")
 	}
 	if m := s.Masters.Active; m != nil && !lost(hbasemodel.RoleMaster) {
-		all = append(all, "The active master did not change: "+cmp.Or(short(m.Server.String()), m.Origin.Path)+".")
+		all = append(all, "The active master did not change: "+cmp.Or(serverstate.ShortName(m.Server.String()), m.Origin.Path)+".")
 	}
 	idle := func(t *hbasemodel.Table) bool { return t.State != payload.TableEnabled }
 	if tables := len(s.Tables.Rows); tables > 0 && !slices.ContainsFunc(s.Tables.Rows, idle) {

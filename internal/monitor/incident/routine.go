@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
@@ -16,7 +16,7 @@ const maxRestartStep = 15 * time.Minute
 // belongsToStart reports whether HBase causes such an event when it starts.
 func (e event) belongsToStart() bool {
 	if e.is(hbasemodel.TableState, hbasemodel.SwitchFlip, hbasemodel.PeerState) {
-		return e.row.Old == "" && !e.row.created
+		return e.row.Old == "" && !e.row.TableCreated
 	}
 	return e.row != nil && e.recovery() || e.is(hbasemodel.ClusterFound, hbasemodel.ClusterUp,
 		hbasemodel.NamespaceAdded, hbasemodel.PeerAdded, hbasemodel.QueueClaimed)
@@ -59,7 +59,7 @@ func (e event) stopped() string {
 // arrived returns the name of the server or member that has joined, or "".
 func (e event) arrived() string {
 	switch {
-	case e.member != nil && e.member.Kind == memberstatus.MemberUp && !e.failure():
+	case e.member != nil && e.member.Kind == membership.MemberUp && !e.failure():
 		return e.member.Member
 	case e.row != nil && e.recovery() && !e.is(hbasemodel.MetaMoved):
 		return e.row.Server.Address()

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
@@ -16,8 +17,8 @@ func TestLastHeartbeatIsReckoned(t *testing.T) {
 	} {
 		var d hbasemodel.Leaver
 		d.Cause, d.Left, d.TimeoutMs = cause, left, 40_000
-		var h Happening
-		if h.explain([]*hbasemodel.Leaver{&d}); !h.Heard.Equal(want) {
+		var h apitypes.DescribedEvent
+		if explainDeparture(&h, []*hbasemodel.Leaver{&d}); !h.Heard.Equal(want) {
 			t.Errorf("%s: got the last heartbeat at %v, want %v", cause, h.Heard, want)
 		}
 	}

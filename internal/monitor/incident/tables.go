@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
@@ -46,16 +47,16 @@ func tableWords(e hbasemodel.Event) string {
 
 // appendTableEvent adds a row for a change of a table's state, or completes that of a transition that ended promptly.
 // last holds the latest row of each table.
-func appendTableEvent(rows []Happening, e hbasemodel.Event, last map[string]int) []Happening {
-	h := NewHappening(e)
-	h.created = e.Old == "" && e.New == payload.TableEnabling.String() && !strings.HasPrefix(e.Name, "hbase:")
+func appendTableEvent(rows []apitypes.DescribedEvent, e hbasemodel.Event, last map[string]int) []apitypes.DescribedEvent {
+	h := Describe(e)
+	h.TableCreated = e.Old == "" && e.New == payload.TableEnabling.String() && !strings.HasPrefix(e.Name, "hbase:")
 	if at, known := last[e.Name]; known {
 		switch before := &rows[at]; {
 		case e.New != "" && e.New == goals[before.New] && e.Time.Sub(before.Time) <= maxTableStep &&
 			before.Words != znodeRestored:
 			e.Old = before.Old
-			h = NewHappening(e)
-			h.created = before.created
+			h = Describe(e)
+			h.TableCreated = before.TableCreated
 			*before = h
 			return rows
 		case before.New == "" && e.Origin.Path != "" && !isRecreation(before, e):
@@ -68,7 +69,7 @@ func appendTableEvent(rows []Happening, e hbasemodel.Event, last map[string]int)
 
 // isRecreation reports whether a znode that was gone and is back belongs to a new table. HBase drops only disabled
 // tables, and creates only enabled ones.
-func isRecreation(gone *Happening, back hbasemodel.Event) bool {
+func isRecreation(gone *apitypes.DescribedEvent, back hbasemodel.Event) bool {
 	disabled := payload.TableDisabled.String()
 	return gone.Words == tableDropped && gone.Old == disabled && back.New != disabled
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
@@ -28,7 +29,7 @@ func TestStoryOfATable(t *testing.T) {
 			"00:00 Table dropped; 00:02 Table created",
 		},
 	} {
-		all, last, states := []Happening{}, map[string]int{}, strings.Split(strings.ReplaceAll(c.states, "-", ""), " ")
+		all, last, states := []apitypes.DescribedEvent{}, map[string]int{}, strings.Split(strings.ReplaceAll(c.states, "-", ""), " ")
 		for n, state := range states[1:] {
 			all = appendTableEvent(all, hbasemodel.Event{
 				Kind: hbasemodel.TableState, Name: "z", Old: states[n], New: state,

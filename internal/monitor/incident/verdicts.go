@@ -4,32 +4,25 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
-
-// Period is a time in which the verdict stayed the same.
-type Period struct {
-	From  time.Time `json:"from"`
-	Until time.Time `json:"until"`
-	// State is a lookout.Health. It is "unchecked" where the verdict is not known.
-	State string `json:"state" enum:"healthy,unchecked,warning,critical" doc:"unchecked also where it is not known"`
-}
 
 const unchecked = "unchecked"
 
 // verdicts covers the incident with periods. A problem also counts where the verdict was unchecked, and before the
 // records begin. A break in the records stays unknown.
-func (f *Facts) verdicts(outages []*outage) (all []Period) {
-	var recorded []Period
+func (f *Facts) verdicts(outages []*outage) (all []apitypes.Period) {
+	var recorded []apitypes.Period
 	for n, p := range f.Verdicts {
 		if n > 0 && !f.Verdicts[n-1].Until.IsZero() {
-			recorded = append(recorded, Period{f.Verdicts[n-1].Until, p.From, unchecked})
+			recorded = append(recorded, apitypes.Period{f.Verdicts[n-1].Until, p.From, unchecked})
 		}
 		if p.State != unchecked {
 			recorded = append(recorded, p)
 		}
 	}
-	layers := [][]Period{recorded, problemPeriods(outages, doctor.Critical), problemPeriods(outages, doctor.Warning)}
+	layers := [][]apitypes.Period{recorded, problemPeriods(outages, doctor.Critical), problemPeriods(outages, doctor.Warning)}
 	for from := f.From; from.Before(f.To); {
 		next := periodAt(layers, from, f.To)
 		if last := len(all) - 1; last >= 0 && all[last].State == next.State {
@@ -43,20 +36,20 @@ func (f *Facts) verdicts(outages []*outage) (all []Period) {
 }
 
 // problemPeriods returns the times of the findings of one severity, in the order of their starts.
-func problemPeriods(outages []*outage, severity doctor.Severity) (all []Period) {
+func problemPeriods(outages []*outage, severity doctor.Severity) (all []apitypes.Period) {
 	for _, o := range outages {
 		for _, e := range o.events {
 			if e.problem() != nil && e.severity() == severity {
-				all = append(all, Period{e.from, e.until, string(severity)})
+				all = append(all, apitypes.Period{e.from, e.until, string(severity)})
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b Period) int { return a.From.Compare(b.From) })
+	slices.SortFunc(all, func(a, b apitypes.Period) int { return a.From.Compare(b.From) })
 	return all
 }
 
 // periodAt returns the period that begins at from, by the first layer that has one. It drops those that are over.
-func periodAt(layers [][]Period, from, until time.Time) Period {
+func periodAt(layers [][]apitypes.Period, from, until time.Time) apitypes.Period {
 	for n, layer := range layers {
 		for len(layer) > 0 && !layer[0].Until.After(from) {
 			layer = layer[1:]
@@ -67,8 +60,8 @@ func periodAt(layers [][]Period, from, until time.Time) Period {
 		case layer[0].From.After(from):
 			until = earlier(until, layer[0].From)
 		default:
-			return Period{from, earlier(until, layer[0].Until), layer[0].State}
+			return apitypes.Period{from, earlier(until, layer[0].Until), layer[0].State}
 		}
 	}
-	return Period{from, until, unchecked}
+	return apitypes.Period{from, until, unchecked}
 }

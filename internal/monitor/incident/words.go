@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
@@ -18,7 +19,7 @@ const (
 )
 
 // story words the outages, and the rest of the events. It leaves the overview to its caller.
-func (f *Facts) story(rows []Happening, outages []*outage, rest []event) *Story {
+func (f *Facts) story(rows []apitypes.DescribedEvent, outages []*outage, rest []event) *Story {
 	s := &Story{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
 	unusual, routine := split(rest, event.unusual)
 	s.Unusual = f.fit(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
@@ -52,7 +53,7 @@ func (f *Facts) open() (all []Problem) {
 }
 
 // openEntries words what is wrong with the cluster or the quorum at the end, the worst first.
-func (f *Facts) openEntries() (all []Entry) {
+func (f *Facts) openEntries() (all []apitypes.Entry) {
 	open := f.open()
 	for _, a := range f.MemberProblems {
 		if a.Severity != doctor.Info {
@@ -60,7 +61,7 @@ func (f *Facts) openEntries() (all []Entry) {
 		}
 	}
 	for _, p := range open {
-		e := p.row().Entry()
+		e := EntryOf(p.row())
 		for _, c := range f.Problems {
 			if c.Over.IsZero() && c.Cause == p.Rule && c.CauseSubject == p.Subject && len(e.Details) < maxNames {
 				e.Details = append(e.Details, "so: "+c.Summary+".")
@@ -69,13 +70,13 @@ func (f *Facts) openEntries() (all []Entry) {
 		e.Details = append(e.Details, "do: "+p.Advice)
 		all = append(all, e)
 	}
-	slices.SortStableFunc(all, func(a, b Entry) int { return a.Severity.Rank() - b.Severity.Rank() })
+	slices.SortStableFunc(all, func(a, b apitypes.Entry) int { return a.Severity.Rank() - b.Severity.Rank() })
 	return all
 }
 
 // fit words events in at most maxEntries. It first merges events that are further apart, then drops the oldest ones,
 // which it adds to omitted.
-func (f *Facts) fit(events []event, omitted *int) (all []Entry) {
+func (f *Facts) fit(events []event, omitted *int) (all []apitypes.Entry) {
 	var groups [][]event
 	for _, pause := range []time.Duration{0, burstInterval, 10 * time.Minute, time.Hour, anyPause} {
 		groups = fold(events, pause)

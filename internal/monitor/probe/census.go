@@ -9,7 +9,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -32,7 +31,7 @@ type census struct {
 
 	// The results are immutable.
 	result *hbasemodel.Census
-	strays []symptom.Region
+	strays []hbasemodel.ProbedRegion
 	unread string
 }
 
@@ -41,7 +40,7 @@ type regionKey struct{ table, name string }
 
 // suspect is a region that one reading has found unavailable.
 type suspect struct {
-	fault  symptom.RegionFault
+	fault  hbasemodel.RegionFault
 	server payload.ServerName
 	state  string // of a region on a dead server
 	since  time.Time
@@ -125,7 +124,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 			now.since, confirmed = was.since, append(confirmed, key)
 		} else if since := s.reportedSince(key.table, now.fault); !since.IsZero() {
 			now.since, confirmed = since, append(confirmed, key)
-		} else if !wasWell || now.fault == symptom.RegionOnDeadServer {
+		} else if !wasWell || now.fault == hbasemodel.RegionOnDeadServer {
 			result.Unconfirmed = "some regions were not open, and have not been checked again yet"
 		}
 		r.suspects[key] = now
@@ -144,7 +143,7 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
 		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.
 		now := r.suspects[key]
-		noticed := now.fault == symptom.RegionOnDeadServer && (c.known == nil || c.known[now.server])
+		noticed := now.fault == hbasemodel.RegionOnDeadServer && (c.known == nil || c.known[now.server])
 		return s.suspects[key] == now && !noticed && work.abandons(key, now)
 	})
 	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
@@ -167,7 +166,7 @@ func (s *census) gap(r *roll) string {
 }
 
 // reportedSince returns since when the member that led before this one has reported a fault of a table, or zero.
-func (s *census) reportedSince(table string, fault symptom.RegionFault) time.Time {
+func (s *census) reportedSince(table string, fault hbasemodel.RegionFault) time.Time {
 	if s.suspects == nil && s.result != nil {
 		for _, g := range s.result.Unavailable {
 			if g.Table == table && g.Fault == fault {
@@ -181,10 +180,10 @@ func (s *census) reportedSince(table string, fault symptom.RegionFault) time.Tim
 // group sums up regions, which are sorted by age.
 func group(
 	keys []regionKey, suspects map[regionKey]suspect, abandoned func(regionKey) bool,
-) (groups []symptom.RegionGroup, strays []symptom.Region) {
+) (groups []hbasemodel.RegionGroup, strays []hbasemodel.ProbedRegion) {
 	type kind struct {
 		table     string
-		fault     symptom.RegionFault
+		fault     hbasemodel.RegionFault
 		abandoned bool
 	}
 	index := map[kind]int{}
@@ -193,7 +192,7 @@ func group(
 		k := kind{key.table, s.fault, abandoned(key)}
 		if _, known := index[k]; !known {
 			index[k] = len(groups)
-			groups = append(groups, symptom.RegionGroup{
+			groups = append(groups, hbasemodel.RegionGroup{
 				Table: k.table, Fault: k.fault, Abandoned: k.abandoned, Server: s.server, Since: s.since,
 			})
 		}
@@ -201,8 +200,8 @@ func group(
 		if g.Count++; g.Count <= maxNames {
 			g.Names = append(g.Names, key.name)
 		}
-		if k.abandoned && k.fault == symptom.RegionOnDeadServer && len(strays) < maxStrays {
-			strays = append(strays, symptom.Region{
+		if k.abandoned && k.fault == hbasemodel.RegionOnDeadServer && len(strays) < maxStrays {
+			strays = append(strays, hbasemodel.ProbedRegion{
 				Table: key.table, Encoded: key.name, State: s.state, Server: s.server,
 			})
 		}
@@ -234,11 +233,11 @@ func (r *roll) count(confirmed []regionKey) (n hbasemodel.RegionCounts, servers 
 	n.InTransition = len(r.suspects) - len(confirmed)
 	for _, key := range confirmed {
 		switch r.suspects[key].fault {
-		case symptom.RegionInTransition:
+		case hbasemodel.RegionInTransition:
 			n.InTransition++
-		case symptom.RegionMissing:
+		case hbasemodel.RegionMissing:
 			n.Missing++
-		case symptom.RegionOverlapping:
+		case hbasemodel.RegionOverlapping:
 			n.Overlapping++
 		default:
 			n.Offline++

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // cluster is a Prober's state for one HBase cluster.
@@ -56,7 +55,7 @@ type target struct {
 	visited  time.Time // when the last visit began
 	answered bool      // it has answered at least one call
 	running  bool      // at the last visit, it was neither starting nor stopping
-	failure  *symptom.ProbeFailure
+	failure  *hbasemodel.ProbeFailure
 	// refusal is why the server refused the last login, and refused is when.
 	refusal *failure
 	refused time.Time
@@ -65,7 +64,7 @@ type target struct {
 	// delays follows the slow answers. delayFaults is immutable.
 	delays      trend
 	timed       survey
-	delayFaults []symptom.Fault
+	delayFaults []hbasemodel.ServerFault
 
 	// The rest is for region servers. counters are from the last full visit, and suspected is what they have shown.
 	fullyVisited time.Time
@@ -75,14 +74,14 @@ type target struct {
 	inspected    survey
 	inspection   inspection
 	// These are immutable.
-	visitFaults, inspectionFaults []symptom.Fault
+	visitFaults, inspectionFaults []hbasemodel.ServerFault
 }
 
 // answers reports whether the last visit to the server has succeeded.
 func (t *target) answers() bool { return t.answered && t.failure == nil }
 
 // silent reports whether the server has left the last visit unanswered.
-func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == symptom.FailureSilent }
+func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == hbasemodel.FailureSilent }
 
 // those returns the set of servers that have a property.
 func (c *cluster) those(has func(*target) bool) map[payload.ServerName]bool {
@@ -145,11 +144,11 @@ func (p *Prober) findServers(c *cluster) {
 }
 
 // inherited returns the failure that another member found for a server before this member took over, or nil.
-func (c *cluster) inherited(name payload.ServerName) *symptom.ProbeFailure {
+func (c *cluster) inherited(name payload.ServerName) *hbasemodel.ProbeFailure {
 	if c.probes == nil {
 		return nil
 	}
-	compare := func(f symptom.ProbeFailure, s payload.ServerName) int { return compareNames(f.Server, s) }
+	compare := func(f hbasemodel.ProbeFailure, s payload.ServerName) int { return compareNames(f.Server, s) }
 	at, found := slices.BinarySearchFunc(c.probes.Failures, name, compare)
 	if !found {
 		return nil
@@ -199,7 +198,7 @@ func (c *cluster) setFailure(t *target, f *failure, at time.Time) {
 		if was != nil && was.Kind == f.kind {
 			at = was.Since
 		}
-		t.failure = &symptom.ProbeFailure{Server: t.name, Kind: f.kind, Detail: f.detail, Since: at}
+		t.failure = &hbasemodel.ProbeFailure{Server: t.name, Kind: f.kind, Detail: f.detail, Since: at}
 	}
 	c.changed = c.changed || (was == nil) != (f == nil) || f != nil && *was != *t.failure
 }
@@ -238,7 +237,7 @@ func (c *cluster) compile() {
 			p.Failures = append(p.Failures, *t.failure)
 		}
 	}
-	slices.SortFunc(p.Failures, func(a, b symptom.ProbeFailure) int { return compareNames(a.Server, b.Server) })
+	slices.SortFunc(p.Failures, func(a, b hbasemodel.ProbeFailure) int { return compareNames(a.Server, b.Server) })
 	p.LeftAlone = c.leftAlone()
 	p.Faults, p.FaultsOmitted = c.faults(p.LeftAlone)
 	c.probes, c.changed = p, false

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // slowCall is how long a call that does nothing may take.
@@ -46,10 +46,10 @@ func (c *cluster) delayReading(t *target) reading {
 	return func(ctx context.Context) func() {
 		took, _ := c.ping(ctx, t.name, master) // the next visit judges an error
 		return func() {
-			var found []symptom.Fault
+			var found []hbasemodel.ServerFault
 			t.delays.note(took > slowCall)
 			if t.delays.rises >= trendReadings {
-				found = append(found, symptom.Fault{Kind: symptom.CallsSlow})
+				found = append(found, hbasemodel.ServerFault{Kind: hbasemodel.CallsSlow})
 			}
 			c.setFaults(t, &t.delayFaults, found)
 		}

@@ -11,24 +11,24 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/dialer"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/hbaseclient"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
 // failure is why a visit has failed.
 type failure struct {
-	kind   symptom.FailureKind
+	kind   hbasemodel.FailureKind
 	detail string
 	// pause is how long to wait before the next login. It is 0 unless a login has failed.
 	pause time.Duration
 }
 
-func skipped(why string) *failure { return &failure{kind: symptom.FailureSkipped, detail: why} }
+func skipped(why string) *failure { return &failure{kind: hbasemodel.FailureSkipped, detail: why} }
 
 func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
@@ -41,9 +41,9 @@ func (p *Prober) reach(ctx context.Context, by *caller, name payload.ServerName,
 	defer cancel()
 	named, err := p.o.Resolve(resolving, name.Host)
 	if dns := (*net.DNSError)(nil); errors.As(err, &dns) && dns.IsNotFound {
-		return &failure{kind: symptom.FailureUnresolved, detail: "there is no such host"}
+		return &failure{kind: hbasemodel.FailureUnresolved, detail: "there is no such host"}
 	} else if err != nil {
-		return &failure{kind: symptom.FailureUnresolved, detail: "the DNS lookup failed"}
+		return &failure{kind: hbasemodel.FailureUnresolved, detail: "the DNS lookup failed"}
 	}
 	if p.quorum != nil {
 		var guess netip.Addr
@@ -75,7 +75,7 @@ func (p *Prober) connect(
 	defer cancel()
 	address := netip.AddrPortFrom(ip, name.Port).String()
 	c, err := p.o.RPC.Dial(ctx, "tcp", address)
-	f := &failure{kind: symptom.FailureUnreachable}
+	f := &failure{kind: hbasemodel.FailureUnreachable}
 	switch {
 	case err == nil:
 		_ = c.Close() // nothing was sent
@@ -96,11 +96,11 @@ func (p *Prober) connect(
 // failureOf returns the failure that a call's error indicates, or nil if the server is healthy. Most exceptions count
 // as answers. answered means that the server has answered before.
 func (p *Prober) failureOf(err error, answered bool) *failure {
-	silent := func(how string) *failure { return &failure{kind: symptom.FailureSilent, detail: how} }
+	silent := func(how string) *failure { return &failure{kind: hbasemodel.FailureSilent, detail: how} }
 	var untrusted *hbaseclient.UntrustedError
 	switch {
 	case errors.As(err, &untrusted):
-		return &failure{symptom.FailureSkipped, untrusted.Error() + "; " + hbaseclient.TrustAdvice(), loginRetryDelay}
+		return &failure{hbasemodel.FailureSkipped, untrusted.Error() + "; " + hbaseclient.TrustAdvice(), loginRetryDelay}
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.FatalConnection),
 		errors.Is(err, hbaserpc.ErrAuthentication):
 		return p.loginFailure(err)
@@ -119,16 +119,16 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	case answered:
 		return silent("closes connections without an answer")
 	case p.o.RPC.TLS != nil:
-		return &failure{symptom.FailureSkipped, closedDetail, visitInterval}
+		return &failure{hbasemodel.FailureSkipped, closedDetail, visitInterval}
 	}
 	const detail = "it closes the connection, so it may require TLS; see HQUORUM_HBASE_CACERT and HQUORUM_HBASE_CERT"
-	return &failure{symptom.FailureSkipped, detail, loginRetryDelay}
+	return &failure{hbasemodel.FailureSkipped, detail, loginRetryDelay}
 }
 
 // loginFailure returns the failure for a refused login. What a new ticket or a repaired keytab can cure is tried again
 // at the next visit. Package kerberos limits how often that reaches the KDC.
 func (p *Prober) loginFailure(err error) *failure {
-	f := &failure{symptom.FailureSkipped, "hquorum cannot log in (" + err.Error() + ")", visitInterval}
+	f := &failure{hbasemodel.FailureSkipped, "hquorum cannot log in (" + err.Error() + ")", visitInterval}
 	unreadable := errors.Is(err, kerberos.ErrNoCredentials) || errors.Is(err, kerberos.ErrOptions)
 	switch {
 	case errors.Is(err, kerberos.ErrKDC), errors.Is(err, kerberos.ErrRefused):

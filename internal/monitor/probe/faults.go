@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 const (
@@ -46,28 +45,28 @@ func (t *trend) note(risen bool) {
 }
 
 // trends returns the counters by the fault that they show.
-func (i *inspection) trends() map[symptom.FaultKind]*trend {
-	return map[symptom.FaultKind]*trend{
-		symptom.CallsFail: &i.failed, symptom.TooBusy: &i.tooBusy, symptom.ScansBreak: &i.scansBroken,
-		symptom.BadFile: &i.badChecksums,
+func (i *inspection) trends() map[hbasemodel.FaultKind]*trend {
+	return map[hbasemodel.FaultKind]*trend{
+		hbasemodel.CallsFail: &i.failed, hbasemodel.TooBusy: &i.tooBusy, hbasemodel.ScansBreak: &i.scansBroken,
+		hbasemodel.BadFile: &i.badChecksums,
 	}
 }
 
 // faults returns what the inspection has found, without Server and Since.
-func (i *inspection) faults() (all []symptom.Fault) {
+func (i *inspection) faults() (all []hbasemodel.ServerFault) {
 	for table, b := range i.broken {
 		if b.lasting {
-			all = append(all, symptom.Fault{
-				Kind: symptom.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
+			all = append(all, hbasemodel.ServerFault{
+				Kind: hbasemodel.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
 			})
 		}
 	}
 	for _, table := range i.overQuota {
-		all = append(all, symptom.Fault{Kind: symptom.OverQuota, Table: table})
+		all = append(all, hbasemodel.ServerFault{Kind: hbasemodel.OverQuota, Table: table})
 	}
 	for kind, t := range i.trends() {
 		if t.rises >= trendReadings {
-			all = append(all, symptom.Fault{Kind: kind})
+			all = append(all, hbasemodel.ServerFault{Kind: kind})
 		}
 	}
 	slices.SortFunc(all, compareFaults)
@@ -81,9 +80,9 @@ func (t *target) inherit(probes *hbasemodel.Probes) {
 	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
 		switch {
 		case f.Server != t.name:
-		case f.Kind == symptom.CallsSlow:
+		case f.Kind == hbasemodel.CallsSlow:
 			t.delays.rises, t.delayFaults = trendReadings, append(t.delayFaults, f)
-		case f.Kind == symptom.ScansWait:
+		case f.Kind == hbasemodel.ScansWait:
 			t.visitFaults = append(t.visitFaults, f)
 		default:
 			t.inspectionFaults = append(t.inspectionFaults, f)
@@ -92,18 +91,18 @@ func (t *target) inherit(probes *hbasemodel.Probes) {
 	for _, f := range t.inspectionFaults {
 		if trend := i.trends()[f.Kind]; trend != nil {
 			trend.rises = trendReadings
-		} else if f.Kind == symptom.ReadsFail {
+		} else if f.Kind == hbasemodel.ReadsFail {
 			i.broken[f.Table] = brokenRead{f.Region, f.Exception, f.Since, true}
 		}
 	}
 }
 
-func compareFaults(a, b symptom.Fault) int {
+func compareFaults(a, b hbasemodel.ServerFault) int {
 	return cmp.Or(compareNames(a.Server, b.Server), cmp.Compare(a.Table, b.Table), cmp.Compare(a.Kind, b.Kind))
 }
 
 // setFaults replaces one of a server's lists of faults. Those that were in it keep their age.
-func (c *cluster) setFaults(t *target, list *[]symptom.Fault, found []symptom.Fault) {
+func (c *cluster) setFaults(t *target, list *[]hbasemodel.ServerFault, found []hbasemodel.ServerFault) {
 	for n := range found {
 		f := &found[n]
 		f.Server, f.Since = t.name, time.Now()
@@ -115,7 +114,7 @@ func (c *cluster) setFaults(t *target, list *[]symptom.Fault, found []symptom.Fa
 }
 
 // faults returns the faults of all servers, and says in one line where they could not be looked for.
-func (c *cluster) faults(leftAlone map[string]string) (all []symptom.Fault, omitted string) {
+func (c *cluster) faults(leftAlone map[string]string) (all []hbasemodel.ServerFault, omitted string) {
 	var unchecked []*target
 	for _, t := range c.targets {
 		all = append(all, slices.Concat(t.visitFaults, t.inspectionFaults, t.delayFaults)...)

@@ -14,7 +14,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -185,7 +184,7 @@ func (i *interview) readTasks(m *hbasemodel.MasterProbe, tasks []hbaserpc.Task) 
 
 // transitions returns the regions in transition, the oldest first. One that fails to open again and again changes its
 // state each time, so it counts from when it was first seen.
-func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (all []symptom.Region) {
+func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (all []hbasemodel.ProbedRegion) {
 	began := map[string]time.Time{}
 	if i.before != nil {
 		for _, r := range i.before.Transitions {
@@ -196,7 +195,7 @@ func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (
 		}
 	}
 	for _, t := range reported {
-		r := symptom.Region{
+		r := hbasemodel.ProbedRegion{
 			Table: t.Region.Table.String(), Encoded: t.Region.Encoded(), State: t.State.String(), Since: now,
 		}
 		if since, seen := began[r.Encoded]; seen {
@@ -206,7 +205,7 @@ func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (
 		}
 		all = append(all, r)
 	}
-	slices.SortStableFunc(all, func(a, b symptom.Region) int { return a.Since.Compare(b.Since) })
+	slices.SortStableFunc(all, func(a, b hbasemodel.ProbedRegion) int { return a.Since.Compare(b.Since) })
 	return all
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 const (
@@ -305,7 +304,7 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
 			}
 		}
-		if <-turns; f != nil && f.kind != symptom.FailureSkipped {
+		if <-turns; f != nil && f.kind != hbasemodel.FailureSkipped {
 			_ = timeouts.Sleep(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
 		}
 		p.deliver(ctx, func() {

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -336,7 +335,7 @@ func TestInventory(t *testing.T) {
 			w.replies["GetTableState"] = always(&hbaserpc.GetTableStateResponse{State: payload.TableDisabling})
 			w.replies["IsBalancerEnabled"] = always(&hbaserpc.Flag{})
 			w.replies["ListReplicationPeers"] = always(&hbaserpc.ListReplicationPeersResponse{
-				Peers: []hbaserpc.ReplicationPeer{{ID: "dr", Config: znodes.Peer{ClusterKey: "zk:1:/b"}}},
+				Peers: []hbaserpc.ReplicationPeer{{ID: "dr", Config: payload.PeerConfig{ClusterKey: "zk:1:/b"}}},
 			})
 			w.status.Live = []hbaserpc.LiveServer{{Server: w.servers[0]}}
 			w.status.Queues = map[payload.ServerName][]hbaserpc.ReplicationSource{

@@ -13,7 +13,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // maxProcedures bounds the procedures that are kept.
@@ -189,7 +188,7 @@ func (w *workload) abandons(key regionKey, s suspect) bool {
 	switch {
 	case w == nil, w.tables[""], w.tables[key.table]:
 		return false
-	case key == metaKey && s.fault == symptom.RegionOnDeadServer: // all other recoveries wait for this one
+	case key == metaKey && s.fault == hbasemodel.RegionOnDeadServer: // all other recoveries wait for this one
 		return !slices.Contains(w.recovering, s.server)
 	}
 	return len(w.recovering) == 0 && (w.ready || key == metaKey || key.table == "hbase:namespace")

@@ -13,7 +13,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -325,7 +324,7 @@ func TestHangOutlastsItsEvidence(t *testing.T) {
 		w.write("2.6.4", traffic{begun: steadily, ended: untilOneMinute})
 		time.Sleep(2 * time.Minute)
 		examiner, s := doctor.NewExaminer(doctor.DefaultThresholds()), *w.snapshot(0)
-		for _, hung := range [][]symptom.HungWrites{s.Probes.Hung, nil} {
+		for _, hung := range [][]hbasemodel.HungWrites{s.Probes.Hung, nil} {
 			s.Probes = new(*s.Probes)
 			s.Probes.Hung, s.Probes.HungUnknown = hung, "rs2:1 does not show whether writes hang"
 			got := examiner.Examine(&doctor.Case{Now: time.Now(), Snapshot: new(s)}).Anomalies

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/hbaseclient"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -63,9 +62,9 @@ func (r *roll) read(ctx context.Context) {
 	if r.unread != "" {
 		return
 	}
-	list, hole := r.readMeta, symptom.RegionMissing
+	list, hole := r.readMeta, hbasemodel.RegionMissing
 	if !r.scan {
-		list, hole = r.askForRegions, symptom.RegionNotOpen
+		list, hole = r.askForRegions, hbasemodel.RegionNotOpen
 	}
 	tables := list(ctx)
 	live := r.liveServers(r.parent)
@@ -98,8 +97,8 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 		r.unread = "this needs HBase 2 or later"
 	case err != nil:
 		r.unread = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
-		if f := r.failureOf(err, true); f == nil || f.kind != symptom.FailureSkipped {
-			r.suspects[metaKey] = suspect{fault: symptom.RegionNotServed, server: r.meta.Server}
+		if f := r.failureOf(err, true); f == nil || f.kind != hbasemodel.FailureSkipped {
+			r.suspects[metaKey] = suspect{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
 		}
 	}
 	if r.unread != "" {
@@ -146,7 +145,7 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 }
 
 // checkChain finds the holes and overlaps between the regions of a table. A hole has the given fault.
-func (r *roll) checkChain(table string, regions []*locate.Region, fault symptom.RegionFault) {
+func (r *roll) checkChain(table string, regions []*locate.Region, fault hbasemodel.RegionFault) {
 	hole := func(from, to []byte) {
 		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: fault}
 	}
@@ -156,8 +155,8 @@ func (r *roll) checkChain(table string, regions []*locate.Region, fault symptom.
 	for _, region := range regions {
 		switch order := bytes.Compare(region.Start, end); {
 		case complete || order < 0:
-			r.suspects[regionKey{table, last}] = suspect{fault: symptom.RegionOverlapping}
-			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: symptom.RegionOverlapping}
+			r.suspects[regionKey{table, last}] = suspect{fault: hbasemodel.RegionOverlapping}
+			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: hbasemodel.RegionOverlapping}
 		case order > 0:
 			hole(end, region.Start)
 		}
@@ -193,13 +192,13 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	case open && server.StartCode == payload.NoStartCode:
 		r.incomplete = max(r.incomplete, key.table)
 	case open && server.Host != "":
-		r.suspects[key] = suspect{fault: symptom.RegionOnDeadServer, server: server, state: "OPEN"}
+		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: "OPEN"}
 	case (state == "CLOSING" || state == "FAILED_CLOSE") && !lives && server.StartCode > 0: // it may not have flushed
-		r.suspects[key] = suspect{fault: symptom.RegionOnDeadServer, server: server, state: state}
+		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: state}
 	case state == "OPENING" || state == "CLOSING":
-		r.suspects[key] = suspect{fault: symptom.RegionInTransition}
+		r.suspects[key] = suspect{fault: hbasemodel.RegionInTransition}
 	default:
-		r.suspects[key] = suspect{fault: symptom.RegionClosed}
+		r.suspects[key] = suspect{fault: hbasemodel.RegionClosed}
 	}
 }
 
@@ -217,7 +216,7 @@ func (r *roll) callServers(ctx context.Context) {
 			r.unheard = append(r.unheard, server)
 		}
 		for key := range denied[i] {
-			r.suspects[key] = suspect{fault: symptom.RegionNotServed, server: server}
+			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
 		}
 		r.open[server] = slices.DeleteFunc(r.open[server], func(o openRegion) bool { return denied[i][o.key] })
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // fullVisitsPerSecond bounds, on average, the visits to healthy region servers that are not brief.
@@ -51,11 +51,11 @@ func (p *Prober) serverVisit(c *cluster, t *target) visit {
 				return nil, err
 			}
 		}
-		var found []symptom.Fault
+		var found []hbasemodel.ServerFault
 		if now.scanQueue > 0 {
 			err := call("Scan", idleScan)
 			if timedOut(err) || hbaserpc.HasClass(err, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped) {
-				found = append(found, symptom.Fault{Kind: symptom.ScansWait})
+				found = append(found, hbasemodel.ServerFault{Kind: hbasemodel.ScansWait})
 			}
 		}
 		return func() {

@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // writes is the survey of the writes that the region servers are working on.
@@ -24,7 +23,7 @@ type writes struct {
 
 	// These are immutable.
 	servers map[payload.ServerName]progress
-	hung    []symptom.HungWrites
+	hung    []hbasemodel.HungWrites
 	unknown string
 	// requests are shared with the next other change, because they differ in every reading.
 	requests map[string]int
@@ -101,7 +100,7 @@ func (s *writer) check(r reader, count func() (counters, error)) {
 
 // hungSince returns since when writes hang on a server, or zero.
 func (w *writes) hungSince(server payload.ServerName) time.Time {
-	if i := slices.IndexFunc(w.hung, func(h symptom.HungWrites) bool { return h.Server == server }); i >= 0 {
+	if i := slices.IndexFunc(w.hung, func(h hbasemodel.HungWrites) bool { return h.Server == server }); i >= 0 {
 		return w.hung[i].Since
 	}
 	return time.Time{}
@@ -202,14 +201,14 @@ func (w *writes) writer(t *target) *writer {
 
 func (c *cluster) recordWrites(all []*writer) {
 	w, unknown := &c.writes, ""
-	var hung []symptom.HungWrites
+	var hung []hbasemodel.HungWrites
 	slices.SortFunc(all, func(a, b *writer) int { return compareNames(a.name, b.name) })
 	w.servers = make(map[payload.ServerName]progress, len(all))
 	for _, s := range all {
 		w.servers[s.name], w.doubtful = s.progress, w.doubtful || s.suspect() || len(s.written) > 0
 		if s.hung || s.failing {
 			since := cmp.Or(w.hungSince(s.name), w.began)
-			hung = append(hung, symptom.HungWrites{Server: s.name, Since: since, Seen: w.began})
+			hung = append(hung, hbasemodel.HungWrites{Server: s.name, Since: since, Seen: w.began})
 		}
 		if s.unknown != nil && unknown == "" {
 			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.unknown)
@@ -221,7 +220,7 @@ func (c *cluster) recordWrites(all []*writer) {
 	c.setHung(hung, unknown)
 }
 
-func (c *cluster) setHung(hung []symptom.HungWrites, unknown string) {
+func (c *cluster) setHung(hung []hbasemodel.HungWrites, unknown string) {
 	c.changed = c.changed || unknown != c.writes.unknown || !slices.Equal(hung, c.writes.hung)
 	c.writes.hung, c.writes.unknown = hung, unknown
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -212,8 +213,8 @@ func ask[A any](ctx context.Context, a *Atlas, parent string, question func(cont
 
 // Locate finds the region of a row, from what is known where that is not older than
 // TTL, unless fresh.
-func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool) (Place, error) {
-	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (Place, error) {
+func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool) (apitypes.Place, error) {
+	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (apitypes.Place, error) {
 		find := c.locator.Locate
 		if fresh {
 			find = c.locator.Fresh
@@ -223,7 +224,7 @@ func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableNa
 			at, err = c.locator.Fresh(ctx, table, row)
 		}
 		if err != nil {
-			return Place{}, err
+			return apitypes.Place{}, err
 		}
 		return a.places(ctx, parent, at)[0], nil
 	})
@@ -231,8 +232,8 @@ func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableNa
 
 // Regions finds regions of a table that start at from or behind it, so many at most;
 // next is where the next ones begin, nil where there are none.
-func (a *Atlas) Regions(ctx context.Context, parent string, table payload.TableName, from []byte, most int) (places []Place, next []byte, err error) {
-	places, err = ask(ctx, a, parent, func(ctx context.Context, c *cluster) ([]Place, error) {
+func (a *Atlas) Regions(ctx context.Context, parent string, table payload.TableName, from []byte, most int) (places []apitypes.Place, next []byte, err error) {
+	places, err = ask(ctx, a, parent, func(ctx context.Context, c *cluster) ([]apitypes.Place, error) {
 		part, more, err := c.locator.Part(ctx, table, from, most)
 		if err != nil {
 			return nil, err

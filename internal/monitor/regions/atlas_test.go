@@ -10,7 +10,6 @@ import (
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/locate"
@@ -198,12 +197,12 @@ func TestUnanswered(t *testing.T) {
 	h, q := fakehbase.Start(t), newQuorum("/hbase")
 	h.Stock(live, dead)
 	q.up(h.Meta, h.Master)
-	for kind, want := range map[symptom.FailureKind]string{
-		symptom.FailureSilent: "it is slow", symptom.FailureSkipped: "",
+	for kind, want := range map[hbasemodel.FailureKind]string{
+		hbasemodel.FailureSilent: "it is slow", hbasemodel.FailureSkipped: "",
 	} {
 		a := open(t, Options{Model: q.model, Call: func(_ context.Context, servers []payload.ServerName) {
-			failure := symptom.ProbeFailure{Server: servers[0], Kind: kind, Detail: "is slow"}
-			q.model.SetProbes("/hbase", &hbasemodel.Probes{Failures: []symptom.ProbeFailure{failure}})
+			failure := hbasemodel.ProbeFailure{Server: servers[0], Kind: kind, Detail: "is slow"}
+			q.model.SetProbes("/hbase", &hbasemodel.Probes{Failures: []hbasemodel.ProbeFailure{failure}})
 		}})
 		at, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 		if err != nil || at.Unanswered != want || (at.Problem == "") != (want == "") {

@@ -6,37 +6,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/locate"
 )
 
-// Place is a region with what is known of its server.
-type Place struct {
-	locate.Location
-	// Problem says why requests to the region would be in vain, empty if they would
-	// not.
-	Problem string `json:"problem,omitempty" doc:"why requests to the region would be in vain; missing where they would not"`
-	// Unanswered says how calls to its server fail although that is live, and is empty if they do not.
-	Unanswered string `json:"unanswered,omitempty" doc:"how calls to its server fail although that is live"`
-	// Left is how its server went, nil where it lives, or where that is not known.
-	Left *Left `json:"left,omitempty" doc:"when and why the region's server left; missing where it lives, or where that is not known"`
-}
-
-// Left is how a server went.
-type Left struct {
-	At          time.Time        `json:"at,omitzero"`
-	Cause       hbasemodel.Cause `json:"cause" enum:"closed,expired,withdrawn,deleted,shim-died,unknown"`
-	Explanation string           `json:"explanation,omitempty"`
-	Crashed     bool             `json:"crashed,omitempty" doc:"the cause is expired because the process had died"`
-	Exit        hbasemodel.Exit  `json:"exit,omitempty" enum:"aborted,stopped"`
-}
-
 // places adds what is known of their servers to some locations.
-func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Location) []Place {
+func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Location) []apitypes.Place {
 	live := map[payload.ServerName]string{} // how calls to each fail
 	for _, at := range found {
 		if at.Liveness == locate.Live {
@@ -51,7 +29,7 @@ func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Locat
 			live[f.Server] = unanswered(f)
 		}
 	}
-	places := make([]Place, len(found))
+	places := make([]apitypes.Place, len(found))
 	for i, at := range found {
 		p := a.place(parent, at)
 		if at.Liveness == locate.Live && live[at.Server] != "" {
@@ -64,21 +42,21 @@ func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Locat
 }
 
 // unanswered returns a failure as a clause, or nothing if it says nothing about the server.
-func unanswered(f symptom.ProbeFailure) string {
+func unanswered(f hbasemodel.ProbeFailure) string {
 	switch f.Kind {
-	case symptom.FailureSilent:
+	case hbasemodel.FailureSilent:
 		return "it " + f.Detail
-	case symptom.FailureUnreachable:
+	case hbasemodel.FailureUnreachable:
 		return "it accepts no connection: " + f.Detail
-	case symptom.FailureUnresolved:
+	case hbasemodel.FailureUnresolved:
 		return "its name does not resolve: " + f.Detail
 	default:
 		return ""
 	}
 }
 
-func (a *Atlas) place(parent string, at locate.Location) Place {
-	p := Place{Location: at}
+func (a *Atlas) place(parent string, at locate.Location) apitypes.Place {
+	p := apitypes.Place{Location: at}
 	if err := at.Err(); err != nil {
 		p.Problem = err.Error()
 	}
@@ -91,7 +69,7 @@ func (a *Atlas) place(parent string, at locate.Location) Place {
 	}
 	for _, d := range departures.Rows { // the latest first
 		if d.Role == hbasemodel.RoleRegionServer && d.Server == at.Server {
-			p.Left = &Left{At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Exit: d.Exit, Explanation: d.Explanation}
+			p.Left = &apitypes.Left{At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Exit: d.Exit, Explanation: d.Explanation}
 			break
 		}
 	}

@@ -141,9 +141,9 @@ func (h *historian) wants(p znode.Path) bool {
 	return string(p) == h.of.Path || h.of.Below && znodepaths.Within(string(p), h.of.Path)
 }
 
-var kinds = map[record.ChangeKind]sourceapi.ChangeKind{
-	record.ZnodeCreated: sourceapi.ZnodeCreated, record.ZnodeDeleted: sourceapi.ZnodeDeleted,
-	record.DataSet: sourceapi.DataSet, record.ACLSet: sourceapi.ACLSet,
+var kinds = map[record.ChangeKind]hbasemodel.ChangeKind{
+	record.ZnodeCreated: hbasemodel.ZnodeCreated, record.ZnodeDeleted: hbasemodel.ZnodeDeleted,
+	record.DataSet: hbasemodel.DataSet, record.ACLSet: hbasemodel.ACLSet,
 }
 
 // apply applies a transaction, and reports its changes.

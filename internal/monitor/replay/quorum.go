@@ -11,7 +11,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
@@ -215,7 +214,7 @@ func (q *Quorum) Watches(context.Context) (*hbasemodel.Watches, error) {
 }
 
 // Traffic implements sourceapi.TrafficRecorder.
-func (q *Quorum) Traffic(context.Context) (*sourceapi.Traffic, error) {
+func (q *Quorum) Traffic(context.Context) (*hbasemodel.Traffic, error) {
 	return nil, fmt.Errorf("%w: the history does not record reads", hbasemodel.ErrNotTold)
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/api/apitypes"
 )
 
 // Markdown returns the report for a ticket.
@@ -21,7 +21,7 @@ func (r *Report) Markdown() string {
 		}
 		b.WriteString("\n" + r.Legend() + "\n```\n")
 	}
-	entry := func(indent string, e incident.Entry) {
+	entry := func(indent string, e apitypes.Entry) {
 		line(indent+"- **"+r.Clock(e.Time)+"** ", e.Text)
 		for _, detail := range e.Details {
 			line(indent+"  - ", detail)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
@@ -13,7 +14,7 @@ import (
 
 // Report is an incident as a page shows it.
 type Report struct {
-	*monitor.Incident
+	*apitypes.Incident
 	Sections []Section
 	// Hidden counts the events for which the sections have no room. Events counts all, unless each has its own line.
 	Hidden, Events int
@@ -29,7 +30,7 @@ type Section struct {
 	Level string
 	// Outages means that the Items are those of the incident's Outages.
 	Outages bool
-	Items   []incident.Episode
+	Items   []apitypes.Outage
 }
 
 // Remark is a list below the entries.
@@ -41,20 +42,20 @@ type Remark struct {
 }
 
 // New lays out an incident. With all, each event has its own entry.
-func New(i *monitor.Incident, zone *time.Location, all bool) *Report {
+func New(i *apitypes.Incident, zone *time.Location, all bool) *Report {
 	r := &Report{Incident: i, Sections: leadingSections(i), zone: zone}
-	list := func(title string, entries []incident.Entry) {
+	list := func(title string, entries []apitypes.Entry) {
 		if len(entries) > 0 {
 			r.Sections = append(r.Sections, Section{Title: title, Items: items(entries)})
 		}
 	}
 	if all {
-		var entries []incident.Entry
+		var entries []apitypes.Entry
 		for _, h := range i.Rows {
-			entries = append(entries, h.Entry())
+			entries = append(entries, incident.EntryOf(&h))
 		}
 		entries = append(entries, i.Members...)
-		slices.SortStableFunc(entries, func(a, b incident.Entry) int { return a.Time.Compare(b.Time) })
+		slices.SortStableFunc(entries, func(a, b apitypes.Entry) int { return a.Time.Compare(b.Time) })
 		list("Events", entries)
 	} else {
 		list("Unusual events", i.Unusual)
@@ -75,10 +76,10 @@ func New(i *monitor.Incident, zone *time.Location, all bool) *Report {
 }
 
 // leadingSections returns what is wrong at the end, and the outages.
-func leadingSections(i *monitor.Incident) []Section {
+func leadingSections(i *apitypes.Incident) []Section {
 	outages := Section{Title: "Outages", Outages: true}
 	for _, o := range i.Outages {
-		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e incident.Entry) bool { return e.Told })
+		o.Entries = slices.DeleteFunc(slices.Clone(o.Entries), func(e apitypes.Entry) bool { return e.Told })
 		outages.Items = append(outages.Items, o)
 		if o.Severity == doctor.Warning {
 			outages.Title = "Outages and warnings"
@@ -94,7 +95,7 @@ func leadingSections(i *monitor.Incident) []Section {
 }
 
 // endSection returns the verdict at the end, and the open problems without the words of its headline.
-func endSection(i *monitor.Incident) Section {
+func endSection(i *apitypes.Incident) Section {
 	word, level := Word(i.Verdict, nil)
 	end, headline := Section{Title: "At the end", Level: level, Items: items(i.Open)}, i.Verdict.Headline
 	for n, item := range end.Items {
@@ -109,9 +110,9 @@ func endSection(i *monitor.Incident) Section {
 	return end
 }
 
-func items(entries []incident.Entry) (all []incident.Episode) {
+func items(entries []apitypes.Entry) (all []apitypes.Outage) {
 	for _, e := range entries {
-		all = append(all, incident.Episode{Entry: e})
+		all = append(all, apitypes.Outage{Entry: e})
 	}
 	return all
 }

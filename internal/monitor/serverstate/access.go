@@ -6,12 +6,11 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
 // session, and has not kept trying.
-func Casual(r sourceapi.RefusedLogin) bool {
+func Casual(r hbasemodel.RefusedLogin) bool {
 	const minAttempts, minTime = 10, 30 * time.Second
 	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 )
 
 // Trouble is why a server that holds its znode does not serve.
@@ -93,7 +92,7 @@ func judge(
 			called[h.Server] = Hung
 		}
 		for _, f := range p.Failures {
-			if f.Kind != symptom.FailureSkipped {
+			if f.Kind != hbasemodel.FailureSkipped {
 				called[f.Server] = Silent
 			}
 		}
@@ -133,8 +132,8 @@ func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
 	if session.Connected || !session.Told() || !session.MachineLost.IsZero() || len(session.Servers) == 0 {
 		return false
 	}
-	closed := func(f symptom.ProbeFailure) bool {
-		return f.Kind == symptom.FailureUnreachable && f.Since.After(session.Heard) &&
+	closed := func(f hbasemodel.ProbeFailure) bool {
+		return f.Kind == hbasemodel.FailureUnreachable && f.Since.After(session.Heard) &&
 			slices.Contains(session.Servers, f.Server.String())
 	}
 	return len(session.Unreachable) > 0 || s.Probes != nil && slices.ContainsFunc(s.Probes.Failures, closed)

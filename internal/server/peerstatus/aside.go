@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/memberstatus"
 )
@@ -29,7 +30,7 @@ func (c *Census) compareDelays(reports map[string]report) {
 		size++
 		r := reports[m.Name]
 		said := memberstatus.Evaluate(memberstatus.Evidence{Report: r.judged(0, false)})
-		if r.Delays != nil && said.State == memberstatus.Serving && !said.Has(memberstatus.NoPort) {
+		if r.Delays != nil && said.State == membership.Serving && !said.Has(membership.NoPort) {
 			serving = append(serving, *r.Delays)
 		}
 	}
@@ -54,12 +55,12 @@ func (c *Census) unreached(now time.Time) (names []string) {
 
 // nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
-func (c *Census) nameCuts(m *memberstatus.Membership, now time.Time) {
+func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	steady := func(member memberstatus.Member) bool {
+	steady := func(member membership.Member) bool {
 		o := c.others[member.Name]
-		return member.Up && o != nil && !member.Condition.Has(memberstatus.Quiet) && now.Sub(o.silent) > timeouts.Evidence
+		return member.Up && o != nil && !member.Condition.Has(membership.MissedRound) && now.Sub(o.silent) > timeouts.Evidence
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
@@ -28,7 +28,7 @@ func (c *Census) Attendance(ctx context.Context, since time.Time) incident.Atten
 	answers := askAll[[]incident.Absence](ctx, c, fmt.Sprintf("%s?since=%d", absencesPath, since.Unix()))
 	answers[c.o.Name] = c.o.Absences(since)
 	for _, m := range c.Membership().Members {
-		if m.Role == memberstatus.MemberLearner {
+		if m.Role == membership.MemberLearner {
 			continue
 		}
 		a.Size++

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
@@ -48,9 +49,9 @@ type Options struct {
 	// Members is as in relay.Trust.
 	Members *relay.Members
 	// Report returns this server's state. It need not fill in Name, Role, and the fields of SetCondition.
-	Report func() memberstatus.Member
+	Report func() membership.Member
 	// Move, if set, returns the state of the move from ZooKeeper.
-	Move func(*memberstatus.Membership) *memberstatus.Move
+	Move func(*membership.Membership) *membership.Move
 	// Loads returns this server's load since the given time.
 	Loads func(since time.Time) ([]sourceapi.Load, error)
 	// Absences returns when this server served no client since the given time.
@@ -79,13 +80,13 @@ type Census struct {
 	posted  bool
 	doubted map[string]time.Time // since when each member is present, and does not count
 	// traffic holds the other servers' last answers, by name.
-	traffic map[string]sourceapi.Traffic
+	traffic map[string]hbasemodel.Traffic
 }
 
 // report is a server's answer to the poll.
 type report struct {
-	memberstatus.Member
-	Causes    *memberstatus.Causes `json:"causes"` // nil from release 1.7.0
+	membership.Member
+	Causes    *membership.Causes   `json:"causes"` // nil from release 1.7.0
 	Clock     time.Time            `json:"clock,omitzero"`
 	Delays    *memberstatus.Delays `json:"delays,omitempty"`
 	Unreached []string             `json:"unreached,omitempty"`
@@ -200,20 +201,20 @@ func (c *Census) members() []member.PeerState {
 }
 
 // own returns this server's report.
-func (c *Census) own() memberstatus.Member {
+func (c *Census) own() membership.Member {
 	m := c.o.Report()
-	m.Name, m.Role = c.o.Name, memberstatus.MemberFollower
+	m.Name, m.Role = c.o.Name, membership.MemberFollower
 	if host, port, _ := net.SplitHostPort(m.ClientAddress); net.ParseIP(host).IsUnspecified() {
 		if reached, _, err := net.SplitHostPort(c.o.Address); err == nil {
 			m.ClientAddress = net.JoinHostPort(reached, port)
 		}
 	}
 	if c.leads() {
-		m.Role = memberstatus.MemberLeader
+		m.Role = membership.MemberLeader
 	}
 	causes := m.Condition.Causes
-	if m.Condition.State == memberstatus.Serving && c.comparesTrees() && !c.leads() && !c.standing.proven(time.Now()) {
-		causes, m.Problem = causes|memberstatus.Unproven, "has not shown that it has the leader's tree"
+	if m.Condition.State == membership.Serving && c.comparesTrees() && !c.leads() && !c.standing.proven(time.Now()) {
+		causes, m.Problem = causes|membership.Unproven, "has not shown that it has the leader's tree"
 	}
 	m.SetCondition(memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: causes}}))
 	return m
@@ -236,8 +237,8 @@ func (c *Census) MemberName(id string) string {
 }
 
 // Membership implements monitor.Census.
-func (c *Census) Membership() *memberstatus.Membership {
-	m, own := &memberstatus.Membership{}, c.own()
+func (c *Census) Membership() *membership.Membership {
+	m, own := &membership.Membership{}, c.own()
 	if c.poller.External != nil {
 		*m = c.poller.External()
 	}
@@ -257,7 +258,7 @@ func (c *Census) Membership() *memberstatus.Membership {
 	})
 	c.explainDoubts(m.Members, now)
 	m.Losses = c.withRestores(losses(c.story.last(), append(all, c.poller.Retired()...), now))
-	slices.SortFunc(m.Members, func(a, b memberstatus.Member) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(m.Members, func(a, b membership.Member) int { return strings.Compare(a.Name, b.Name) })
 	if c.poller.Quorum != nil {
 		c.nameCuts(m, now)
 	}
@@ -268,12 +269,12 @@ func (c *Census) Membership() *memberstatus.Membership {
 }
 
 // explainDoubts sets why, and since when, a member that answers does not count.
-func (c *Census) explainDoubts(counted []memberstatus.Member, now time.Time) {
+func (c *Census) explainDoubts(counted []membership.Member, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	doubted := map[string]time.Time{}
 	for i := range counted {
-		if m := &counted[i]; m.Condition.State != memberstatus.Down && !m.Up {
+		if m := &counted[i]; m.Condition.State != membership.Down && !m.Up {
 			m.Problem, m.Since = cmp.Or(m.Problem, "has no client port"), cmp.Or(c.doubted[m.Name], now)
 			doubted[m.Name] = m.Since
 		}
@@ -282,10 +283,10 @@ func (c *Census) explainDoubts(counted []memberstatus.Member, now time.Time) {
 }
 
 // view judges a member, and converts it to the form in which the API shows it. own is this server's report.
-func (c *Census) view(polled member.PeerState, own memberstatus.Member, now time.Time) memberstatus.Member {
+func (c *Census) view(polled member.PeerState, own membership.Member, now time.Time) membership.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var last memberstatus.Member
+	var last membership.Member
 	var r *memberstatus.Report
 	switch o := c.others[polled.Label()]; {
 	case polled.Self:
@@ -297,30 +298,30 @@ func (c *Census) view(polled member.PeerState, own memberstatus.Member, now time
 		last, r = o.last.Member, o.last.judged(now.Sub(o.heard), !o.heard.After(o.silent))
 	}
 	m, condition := last, polled.Judge(r)
-	if condition.State == memberstatus.Down || condition.Has(memberstatus.Quiet) {
-		m = memberstatus.Member{Role: memberstatus.MemberFollower, Since: polled.Since, Problem: last.Problem}
+	if condition.State == membership.Down || condition.Has(membership.MissedRound) {
+		m = membership.Member{Role: membership.MemberFollower, Since: polled.Since, Problem: last.Problem}
 	}
 	m.Name, m.PeerPortOpen = polled.Label(), polled.Open
 	switch m.SetCondition(condition); {
-	case condition.State == memberstatus.Down:
+	case condition.State == membership.Down:
 		m.Problem = polled.Problem
-	case condition.Has(memberstatus.DatabaseHangs):
+	case condition.Has(membership.DatabaseHangs):
 		m.Problem = "hangs, because its database is locked"
-	case condition.Has(memberstatus.Unheard):
+	case condition.Has(membership.Unheard):
 		m.Problem = "serves no clients yet"
-	case condition.Has(memberstatus.Stale):
+	case condition.Has(membership.Stale):
 		m.Problem = "does not report that it serves clients"
-	case condition.Has(memberstatus.TooOld):
+	case condition.Has(membership.TooOld):
 		m.Problem = refusal(last.Version)
 	}
 	switch {
 	case c.poller.Quorum == nil: // the server that writes for all says so itself
 	case polled.Leader:
-		m.Role = memberstatus.MemberLeader
+		m.Role = membership.MemberLeader
 	case polled.Learner:
-		m.Role = memberstatus.MemberLearner
+		m.Role = membership.MemberLearner
 	default:
-		m.Role = memberstatus.MemberFollower
+		m.Role = membership.MemberFollower
 	}
 	return m
 }

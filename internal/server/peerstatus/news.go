@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/member"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
 // farewellTimeout is how long recording a clean stop may delay it.
@@ -28,8 +28,8 @@ func (c *Census) farewell(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTimeout)
 	defer cancel()
-	_ = c.add(ctx, memberstatus.MemberEvent{ // on failure, the leader records that it went down
-		Time: time.Now(), Kind: memberstatus.MemberDown, Member: c.o.Name, Stopped: true, Started: c.o.Report().Since,
+	_ = c.add(ctx, membership.MemberEvent{ // on failure, the leader records that it went down
+		Time: time.Now(), Kind: membership.MemberDown, Member: c.o.Name, Stopped: true, Started: c.o.Report().Since,
 	})
 }
 
@@ -61,18 +61,18 @@ func (c *Census) factsOf(polled []member.PeerState) map[string]facts {
 // change returns the event that tells what has become of a member, if there is one. down is its last event if that
 // says that it is down, and id is the ID under which it was last up.
 func change(
-	m memberstatus.Member, f facts, down *memberstatus.MemberEvent, id string, now time.Time,
-) (e memberstatus.MemberEvent, changed bool) {
+	m membership.Member, f facts, down *membership.MemberEvent, id string, now time.Time,
+) (e membership.MemberEvent, changed bool) {
 	if !m.Up {
-		e = memberstatus.MemberEvent{Time: m.Since, Kind: memberstatus.MemberDown, Member: m.Name}
+		e = membership.MemberEvent{Time: m.Since, Kind: membership.MemberDown, Member: m.Name}
 		if f.present {
 			e.Reason = "it " + m.Problem
 		} else if f.announces {
 			e.Reason = "it crashed, hangs or is cut off (it " + m.Problem + ")"
 		}
-		return e, down == nil && m.Role != memberstatus.MemberLearner && !starting(m, f, now)
+		return e, down == nil && m.Role != membership.MemberLearner && !starting(m, f, now)
 	}
-	e = memberstatus.MemberEvent{Time: now, Kind: memberstatus.MemberUp, Member: m.Name}
+	e = membership.MemberEvent{Time: now, Kind: membership.MemberUp, Member: m.Name}
 	if e.Replaced = id != "" && f.id != "" && id != f.id; e.Replaced {
 		e.Reason = cmp.Or(f.replaced, "it came back without its data")
 	}
@@ -89,21 +89,21 @@ func change(
 }
 
 // starting reports whether a member that does not count may only need a moment to prove itself.
-func starting(m memberstatus.Member, f facts, now time.Time) bool {
+func starting(m membership.Member, f facts, now time.Time) bool {
 	return !m.Up && f.present && now.Sub(m.Since) < timeouts.Evidence
 }
 
 // losses returns the story's events about lost writes, and after them those that only the members' greetings have.
-func losses(story []memberstatus.MemberEvent, polled []member.PeerState, now time.Time) (all []memberstatus.MemberEvent) {
+func losses(story []membership.MemberEvent, polled []member.PeerState, now time.Time) (all []membership.MemberEvent) {
 	for _, e := range story {
-		if e.Kind == memberstatus.MemberLost && !e.To.IsZero() { // events that 1.1.0 has stored lack the times
+		if e.Kind == membership.MemberLost && !e.To.IsZero() { // events that 1.1.0 has stored lack the times
 			all = append(all, e)
 		}
 	}
 	for _, p := range polled {
 		if g := p.Greeting; g != nil && g.Lost != nil && !tells(all, *g.Lost) {
-			all = append(all, memberstatus.MemberEvent{
-				Time: now, Kind: memberstatus.MemberLost, Member: p.Label(), From: g.Lost.From, To: g.Lost.To,
+			all = append(all, membership.MemberEvent{
+				Time: now, Kind: membership.MemberLost, Member: p.Label(), From: g.Lost.From, To: g.Lost.To,
 			})
 		}
 	}
@@ -111,10 +111,10 @@ func losses(story []memberstatus.MemberEvent, polled []member.PeerState, now tim
 }
 
 // withRestores adds the losses that are noted in the store: restores of an external etcd, and `member survive`.
-func (c *Census) withRestores(all []memberstatus.MemberEvent) []memberstatus.MemberEvent {
+func (c *Census) withRestores(all []membership.MemberEvent) []membership.MemberEvent {
 	for _, l := range c.o.Server.Losses() {
-		e := memberstatus.MemberEvent{
-			Time: l.Noticed, Kind: memberstatus.MemberLost, From: l.From, To: l.To, Reason: l.Cause(),
+		e := membership.MemberEvent{
+			Time: l.Noticed, Kind: membership.MemberLost, From: l.From, To: l.To, Reason: l.Cause(),
 		}
 		if l.Survived {
 			e.Command = "survive"
@@ -127,8 +127,8 @@ func (c *Census) withRestores(all []memberstatus.MemberEvent) []memberstatus.Mem
 }
 
 // tells reports whether one of the events is about a loss.
-func tells(events []memberstatus.MemberEvent, l bootstrap.Loss) bool {
-	return slices.ContainsFunc(events, func(e memberstatus.MemberEvent) bool {
-		return e.Kind == memberstatus.MemberLost && e.From.Equal(l.From) && e.To.Equal(l.To)
+func tells(events []membership.MemberEvent, l bootstrap.Loss) bool {
+	return slices.ContainsFunc(events, func(e membership.MemberEvent) bool {
+		return e.Kind == membership.MemberLost && e.From.Equal(l.From) && e.To.Equal(l.To)
 	})
 }

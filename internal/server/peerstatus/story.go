@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -37,12 +37,12 @@ type Keys interface {
 // story holds the quorum's events, as this server last read them.
 type story struct {
 	mu     sync.Mutex
-	events []memberstatus.MemberEvent
+	events []membership.MemberEvent
 	rev    store.Revision
 }
 
 // last returns the events, which the caller must not change.
-func (s *story) last() []memberstatus.MemberEvent {
+func (s *story) last() []membership.MemberEvent {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.events
@@ -55,7 +55,7 @@ func (s *story) revision() store.Revision {
 }
 
 // Events implements monitor.Census. Without a majority, it returns the events that it read last.
-func (c *Census) Events() []memberstatus.MemberEvent {
+func (c *Census) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)
 		defer cancel()
@@ -63,12 +63,12 @@ func (c *Census) Events() []memberstatus.MemberEvent {
 	}
 	all := c.withRestores(slices.Concat(c.story.last(), c.leaving())) // a single server's story has no losses
 	for _, r := range c.o.Server.Restores() {
-		all = append(all, memberstatus.MemberEvent{Time: r.Time, Kind: memberstatus.MemberRestored, From: r.Made})
+		all = append(all, membership.MemberEvent{Time: r.Time, Kind: membership.MemberRestored, From: r.Made})
 	}
 	return all
 }
 
-func (c *Census) readStory(ctx context.Context) (events []memberstatus.MemberEvent, rev store.Revision, err error) {
+func (c *Census) readStory(ctx context.Context) (events []membership.MemberEvent, rev store.Revision, err error) {
 	kv, err := c.o.Keys.Get(ctx, storyKey)
 	if err != nil {
 		return nil, 0, err
@@ -84,9 +84,9 @@ func (c *Census) readStory(ctx context.Context) (events []memberstatus.MemberEve
 
 // observer holds what one server has seen of the quorum, and would record if it were the leader.
 type observer struct {
-	failing time.Time                  // since when writes have failed; zero while they work
-	outages []memberstatus.MemberEvent // not recorded yet
-	missed  []memberstatus.MemberEvent // the members that were missed in those outages, or in the current one
+	failing time.Time                // since when writes have failed; zero while they work
+	outages []membership.MemberEvent // not recorded yet
+	missed  []membership.MemberEvent // the members that were missed in those outages, or in the current one
 	// proven means that most members were down in the last outage, so this server was not just cut off.
 	proven bool
 	led    time.Time        // since when this server leads; zero if it does not
@@ -108,7 +108,7 @@ func (c *Census) record(ctx context.Context) {
 		case seen.led.IsZero() && !seen.proven:
 			recorded = ""
 		case !seen.failing.IsZero(), state == recorded && len(seen.outages) == 0:
-		case c.extend(ctx, func(story []memberstatus.MemberEvent, ids map[string]string) []memberstatus.MemberEvent {
+		case c.extend(ctx, func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent {
 			return seen.news(story, ids, m, c.o.Name, c.o.Backend.LastFailover(), now)
 		}) == nil:
 			recorded, seen.outages, seen.missed, seen.proven = state, nil, nil, false
@@ -117,7 +117,7 @@ func (c *Census) record(ctx context.Context) {
 }
 
 // stateOf returns a text that changes whenever there may be news.
-func (o *observer) stateOf(m *memberstatus.Membership, now time.Time) string {
+func (o *observer) stateOf(m *membership.Membership, now time.Time) string {
 	state := fmt.Sprintln(len(m.Losses))
 	for _, member := range m.Members {
 		f := o.facts[member.Name]
@@ -127,13 +127,13 @@ func (o *observer) stateOf(m *memberstatus.Membership, now time.Time) string {
 }
 
 // look records whether the quorum works, and whether this server leads it.
-func (o *observer) look(now time.Time, works, leads bool, m *memberstatus.Membership) {
+func (o *observer) look(now time.Time, works, leads bool, m *membership.Membership) {
 	switch {
 	case !works && o.failing.IsZero():
 		o.failing = lastLoss(m, now)
 	case works && !o.failing.IsZero():
 		lasted := now.Sub(o.failing).Milliseconds()
-		o.outages = append(o.outages, memberstatus.MemberEvent{Time: o.failing, Kind: memberstatus.MemberOutage,
+		o.outages = append(o.outages, membership.MemberEvent{Time: o.failing, Kind: membership.MemberOutage,
 			LastedMs: lasted})
 		o.failing = time.Time{}
 	}
@@ -147,7 +147,7 @@ func (o *observer) look(now time.Time, works, leads bool, m *memberstatus.Member
 	}
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
-	o.outages = slices.DeleteFunc(o.outages, func(e memberstatus.MemberEvent) bool {
+	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
 		return !leads && now.Sub(endOf(e)) > timeouts.Answer
 	})
 	if works && len(o.outages) == 0 {
@@ -156,15 +156,15 @@ func (o *observer) look(now time.Time, works, leads bool, m *memberstatus.Member
 	o.proven = works && len(o.outages) > 0 && mostWereDown(m, o.outages[len(o.outages)-1].Time)
 }
 
-func endOf(outage memberstatus.MemberEvent) time.Time {
+func endOf(outage membership.MemberEvent) time.Time {
 	return outage.Time.Add(time.Duration(outage.LastedMs) * time.Millisecond)
 }
 
 // noteMissing remembers the members that do not answer while nothing can be recorded.
-func (o *observer) noteMissing(m *memberstatus.Membership, now time.Time) {
+func (o *observer) noteMissing(m *membership.Membership, now time.Time) {
 	for _, member := range m.Members {
 		f := o.facts[member.Name]
-		known := slices.ContainsFunc(o.missed, func(e memberstatus.MemberEvent) bool { return e.Member == member.Name })
+		known := slices.ContainsFunc(o.missed, func(e membership.MemberEvent) bool { return e.Member == member.Name })
 		if e, down := change(member, f, nil, "", now); down && !f.present && !known {
 			o.missed = append(o.missed, e)
 		}
@@ -173,10 +173,10 @@ func (o *observer) noteMissing(m *memberstatus.Membership, now time.Time) {
 
 // mostWereDown reports whether a quorum with embedded etcd has a majority again, and most of its members are still
 // down, or have started after a time.
-func mostWereDown(m *memberstatus.Membership, since time.Time) bool {
+func mostWereDown(m *membership.Membership, since time.Time) bool {
 	down := 0
 	for _, member := range m.Members {
-		if member.Role != memberstatus.MemberLearner && (!member.Up || member.Since.After(since)) {
+		if member.Role != membership.MemberLearner && (!member.Up || member.Since.After(since)) {
 			down++
 		}
 	}
@@ -184,17 +184,17 @@ func mostWereDown(m *memberstatus.Membership, since time.Time) bool {
 }
 
 // untold returns the outages, and the members that were missed in them, which the story does not have yet.
-func (o *observer) untold(story []memberstatus.MemberEvent) (all []memberstatus.MemberEvent) {
+func (o *observer) untold(story []membership.MemberEvent) (all []membership.MemberEvent) {
 	for _, e := range slices.Concat(o.outages, o.missed) {
 		told := false
 		for _, s := range story {
 			switch {
 			case s.Member != e.Member:
-			case s.Kind == memberstatus.MemberOutage:
+			case s.Kind == membership.MemberOutage:
 				told = told || s.Time.Before(endOf(e)) && e.Time.Before(endOf(s))
-			case s.Kind == memberstatus.MemberDown:
+			case s.Kind == membership.MemberDown:
 				told = true
-			case s.Kind == memberstatus.MemberUp:
+			case s.Kind == membership.MemberUp:
 				told = s.Time.After(e.Time)
 			}
 		}
@@ -206,7 +206,7 @@ func (o *observer) untold(story []memberstatus.MemberEvent) (all []memberstatus.
 }
 
 // lastLoss returns when the most recently lost member was first found missing, or now if no member is down.
-func lastLoss(m *memberstatus.Membership, now time.Time) (last time.Time) {
+func lastLoss(m *membership.Membership, now time.Time) (last time.Time) {
 	for _, member := range m.Members {
 		if !member.Up && member.Since.After(last) {
 			last = member.Since
@@ -220,19 +220,19 @@ func lastLoss(m *memberstatus.Membership, now time.Time) (last time.Time) {
 
 // news returns the events that bring the story up to date with the present, and updates ids.
 func (o *observer) news(
-	story []memberstatus.MemberEvent, ids map[string]string, m *memberstatus.Membership,
+	story []membership.MemberEvent, ids map[string]string, m *membership.Membership,
 	own string, failover time.Duration, now time.Time,
-) []memberstatus.MemberEvent {
-	news, leader, down := o.untold(story), "", map[string]*memberstatus.MemberEvent{}
+) []membership.MemberEvent {
+	news, leader, down := o.untold(story), "", map[string]*membership.MemberEvent{}
 	for _, e := range slices.Concat(story, news) {
 		switch e.Kind {
-		case memberstatus.MemberLeads:
+		case membership.MemberLeads:
 			leader = e.Member
-		case memberstatus.MemberDown:
+		case membership.MemberDown:
 			down[e.Member] = &e
-		case memberstatus.MemberUp:
+		case membership.MemberUp:
 			delete(down, e.Member)
-		case memberstatus.MemberOutage, memberstatus.MemberLost, memberstatus.MemberRestored:
+		case membership.MemberOutage, membership.MemberLost, membership.MemberRestored:
 		}
 	}
 	if o.proven && o.led.IsZero() { // the leader tells who is back
@@ -253,24 +253,24 @@ func (o *observer) news(
 		}
 	}
 	if leader != own {
-		news = append(news, memberstatus.MemberEvent{
-			Time: o.led, Kind: memberstatus.MemberLeads, Member: own, LastedMs: failover.Milliseconds(),
+		news = append(news, membership.MemberEvent{
+			Time: o.led, Kind: membership.MemberLeads, Member: own, LastedMs: failover.Milliseconds(),
 		})
 	}
 	return news
 }
 
 // add appends one event to the story.
-func (c *Census) add(ctx context.Context, event memberstatus.MemberEvent) (err error) {
+func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err error) {
 	const attempts = 3 // the leader may be extending the story
 	for range attempts {
-		err = c.extend(ctx, func(story []memberstatus.MemberEvent, _ map[string]string) []memberstatus.MemberEvent {
+		err = c.extend(ctx, func(story []membership.MemberEvent, _ map[string]string) []membership.MemberEvent {
 			for _, e := range story {
 				if e.Kind == event.Kind && e.Member == event.Member && e.Time.Equal(event.Time) {
 					return nil // an earlier attempt has succeeded after all
 				}
 			}
-			return []memberstatus.MemberEvent{event}
+			return []membership.MemberEvent{event}
 		})
 		if err == nil {
 			break
@@ -281,7 +281,7 @@ func (c *Census) add(ctx context.Context, event memberstatus.MemberEvent) (err e
 
 // extend adds events to the story, unless another server has changed it meanwhile. news may change the IDs.
 func (c *Census) extend(
-	ctx context.Context, news func(story []memberstatus.MemberEvent, ids map[string]string) []memberstatus.MemberEvent,
+	ctx context.Context, news func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
 	defer cancel()

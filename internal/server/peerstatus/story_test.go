@@ -7,16 +7,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func at(second int64) time.Time { return time.Unix(second, 0) }
 
 // TestNews follows member a while b, the leader, and then c fail and come back.
 func TestNews(t *testing.T) {
-	type event = memberstatus.MemberEvent
+	type event = membership.MemberEvent
 	var seen observer
-	story := []event{{Time: at(0), Kind: memberstatus.MemberLeads, Member: "b"}}
+	story := []event{{Time: at(0), Kind: membership.MemberLeads, Member: "b"}}
 	for _, c := range []struct {
 		now          int64
 		b, c         int64 // since when each is down; 0: it is up
@@ -25,15 +25,15 @@ func TestNews(t *testing.T) {
 	}{
 		{now: 1, works: true},
 		{11, 10, 0, true, true, []event{
-			{Time: at(10), Kind: memberstatus.MemberDown, Member: "b"},
-			{Time: at(11), Kind: memberstatus.MemberLeads, Member: "a", LastedMs: 50},
+			{Time: at(10), Kind: membership.MemberDown, Member: "b"},
+			{Time: at(11), Kind: membership.MemberLeads, Member: "a", LastedMs: 50},
 		}},
 		{12, 10, 0, true, true, nil},
 		{now: 24, b: 10, c: 20},
 		{30, 0, 20, true, true, []event{
-			{Time: at(20), Kind: memberstatus.MemberOutage, LastedMs: 10_000},
-			{Time: at(20), Kind: memberstatus.MemberDown, Member: "c"},
-			{Time: at(30), Kind: memberstatus.MemberUp, Member: "b", LastedMs: 20_000},
+			{Time: at(20), Kind: membership.MemberOutage, LastedMs: 10_000},
+			{Time: at(20), Kind: membership.MemberDown, Member: "c"},
+			{Time: at(30), Kind: membership.MemberUp, Member: "b", LastedMs: 20_000},
 		}},
 		// Now a alone is cut off, and follows another leader afterwards.
 		{now: 41, b: 40, c: 20},
@@ -41,7 +41,7 @@ func TestNews(t *testing.T) {
 		{now: 60, c: 20, works: true},
 		{70, 0, 20, true, true, nil},
 	} {
-		m := &memberstatus.Membership{Members: []memberstatus.Member{
+		m := &membership.Membership{Members: []membership.Member{
 			{Name: "a", Up: true}, {Name: "b", Up: c.b == 0, Since: at(c.b)}, {Name: "c", Up: c.c == 0, Since: at(c.c)},
 		}}
 		if seen.look(at(c.now), c.works, c.leads, m); !c.leads {
@@ -63,8 +63,8 @@ func TestLostMajoritySaysWhoWasDown(t *testing.T) {
 		started int64
 		want    string
 	}{{true, 30, down + ", up b 32, up c 32"}, {false, 30, down}, {false, 1, ""}} {
-		members := func(up bool, since int64) *memberstatus.Membership {
-			return &memberstatus.Membership{Members: []memberstatus.Member{
+		members := func(up bool, since int64) *membership.Membership {
+			return &membership.Membership{Members: []membership.Member{
 				{Name: "a", Up: true}, {Name: "b", Up: up, Since: at(since)}, {Name: "c", Up: up, Since: at(since)},
 			}}
 		}
@@ -72,7 +72,7 @@ func TestLostMajoritySaysWhoWasDown(t *testing.T) {
 		seen.look(at(11), false, false, members(false, 10))
 		m := members(true, c.started)
 		seen.look(at(32), true, c.leads, m)
-		story := []memberstatus.MemberEvent{{Kind: memberstatus.MemberLeads, Member: "a"}}
+		story := []membership.MemberEvent{{Kind: membership.MemberLeads, Member: "a"}}
 		var got []string
 		for round := 0; round < 2 && (c.leads || seen.proven); round++ { // the second one must add nothing
 			for _, e := range seen.news(story, nil, m, "a", 0, at(32)) {
@@ -94,11 +94,11 @@ func TestSurvives(t *testing.T) {
 		{"u", "", 0}, {"uuu", "", 1}, {"uud", "", 0}, {"udd", "", -1}, {"uul", "", 0}, {"uuuud", "", 1},
 		{"uuu", "uuu", 1}, {"udd", "uuu", 0}, {"uuu", "u", 0}, {"uuu", "udd", -1},
 	} {
-		m := &memberstatus.Membership{}
+		m := &membership.Membership{}
 		for _, r := range c.members {
-			member := memberstatus.Member{Up: r != 'd'}
+			member := membership.Member{Up: r != 'd'}
 			if r == 'l' {
-				member.Role = memberstatus.MemberLearner
+				member.Role = membership.MemberLearner
 			}
 			m.Members = append(m.Members, member)
 		}

@@ -3,7 +3,7 @@ package peerstatus
 import (
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 // viewpoint describes the server that counts the members.
@@ -16,13 +16,13 @@ type viewpoint struct {
 
 // tally decides which members count, and how many more may fail. All screens show its answer. Until then, Up only
 // means that a member answers, and Survives is the figure of an external etcd alone.
-func tally(m *memberstatus.Membership, from viewpoint) {
-	counts := func(o memberstatus.Member) bool { // with an etcd of its own, it votes even without a client port
-		return o.Condition.State == memberstatus.Serving && (from.embedded || !o.Condition.Has(memberstatus.NoPort))
+func tally(m *membership.Membership, from viewpoint) {
+	counts := func(o membership.Member) bool { // with an etcd of its own, it votes even without a client port
+		return o.Condition.State == membership.Serving && (from.embedded || !o.Condition.Has(membership.NoPort))
 	}
-	serves := func(o memberstatus.Member) bool { return counts(o) && !o.Condition.Has(memberstatus.Quiet) }
-	ready := func(o memberstatus.Member) bool { return serves(o) && !o.Condition.Has(memberstatus.Unready) }
-	full := func(o memberstatus.Member) bool { return o.Up && o.Condition.Has(memberstatus.Full) }
+	serves := func(o membership.Member) bool { return counts(o) && !o.Condition.Has(membership.MissedRound) }
+	ready := func(o membership.Member) bool { return serves(o) && !o.Condition.Has(membership.Unready) }
+	full := func(o membership.Member) bool { return o.Up && o.Condition.Has(membership.Full) }
 
 	majority := survives(m, from.embedded) >= 0
 	etcdWorks := majority
@@ -52,13 +52,13 @@ func tally(m *memberstatus.Membership, from viewpoint) {
 
 // survives returns how many more failures the quorum can survive, or -1. With an external etcd one server is enough,
 // and m.Survives must hold the number for etcd alone.
-func survives(m *memberstatus.Membership, embedded bool) int {
+func survives(m *membership.Membership, embedded bool) int {
 	if !embedded {
 		return min(m.Survives, m.Present()-1)
 	}
 	voters, up := 0, 0
 	for _, member := range m.Members {
-		if member.Role == memberstatus.MemberLearner {
+		if member.Role == membership.MemberLearner {
 			continue
 		}
 		if voters++; member.Up {

@@ -3,18 +3,18 @@ package peerstatus
 import (
 	"testing"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 )
 
 func TestTally(t *testing.T) {
-	kinds := map[rune]memberstatus.Condition{
+	kinds := map[rune]membership.Condition{
 		'u': {},
-		'c': {State: memberstatus.Away, Causes: memberstatus.Suspended | memberstatus.Unready},
-		'a': {State: memberstatus.Slow, Causes: memberstatus.Aside | memberstatus.Unready},
-		'p': {Causes: memberstatus.NoPort | memberstatus.Unready},
-		'f': {Causes: memberstatus.Full | memberstatus.Unready},
-		'?': {Causes: memberstatus.Quiet}, // it cannot be asked
-		'd': {State: memberstatus.Down},
+		'c': {State: membership.Away, Causes: membership.Suspended | membership.Unready},
+		'a': {State: membership.Slow, Causes: membership.Aside | membership.Unready},
+		'p': {Causes: membership.NoPort | membership.Unready},
+		'f': {Causes: membership.Full | membership.Unready},
+		'?': {Causes: membership.MissedRound}, // it cannot be asked
+		'd': {State: membership.Down},
 	}
 	const embedded = 9
 	for _, c := range []struct {
@@ -26,9 +26,9 @@ func TestTally(t *testing.T) {
 		{"fff", embedded, 3, 0}, {"fdd", embedded, 1, -1}, {"fff", 1, 3, 0},
 		{"cuc", -1, 1, 0}, {"ccc", -1, 3, -1}, {"c??", -1, 3, -1}, {"ccc", 1, 3, 0},
 	} {
-		got := &memberstatus.Membership{Survives: c.etcd}
+		got := &membership.Membership{Survives: c.etcd}
 		for _, kind := range c.members {
-			var m memberstatus.Member
+			var m membership.Member
 			m.SetCondition(kinds[kind])
 			got.Members = append(got.Members, m)
 		}

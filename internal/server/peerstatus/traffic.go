@@ -5,21 +5,21 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
+	"github.com/hquorum/hquorum/hbasemodel"
 )
 
 const trafficPath = "/traffic"
 
 // countTraffic asks the other servers what their clients did.
 func (c *Census) countTraffic(ctx context.Context) {
-	answers := askAll[sourceapi.Traffic](ctx, c, trafficPath)
+	answers := askAll[hbasemodel.Traffic](ctx, c, trafficPath)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.traffic = answers
 }
 
 // AddTraffic implements monitor.Census.
-func (c *Census) AddTraffic(t *sourceapi.Traffic) {
+func (c *Census) AddTraffic(t *hbasemodel.Traffic) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(c.traffic)) {
@@ -28,7 +28,7 @@ func (c *Census) AddTraffic(t *sourceapi.Traffic) {
 		t.Rejections = append(t.Rejections, other.Rejections...)
 		t.Logins = append(t.Logins, other.Logins...)
 		for _, o := range other.Openings {
-			same := func(known sourceapi.AddressCount) bool { return known.Address == o.Address }
+			same := func(known hbasemodel.AddressCount) bool { return known.Address == o.Address }
 			if i := slices.IndexFunc(t.Openings, same); i >= 0 {
 				t.Openings[i].Count += o.Count
 			} else {

@@ -6,15 +6,16 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 const watchersPath = "/watchers"
 
 // Watchers implements monitor.Census.
-func (c *Census) Watchers(ctx context.Context, f sourceapi.WatchFilter) (rows []sourceapi.Watch, missing []string) {
+func (c *Census) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string) {
 	filter, _ := json.Marshal(f) // cannot fail for this type
-	answers := askAll[[]sourceapi.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
+	answers := askAll[[]hbasemodel.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
 	for _, answer := range answers {
 		rows = append(rows, answer...)
 	}
@@ -23,8 +24,8 @@ func (c *Census) Watchers(ctx context.Context, f sourceapi.WatchFilter) (rows []
 
 // serveWatchers answers another member's call of Watchers.
 func (c *Census) serveWatchers(w http.ResponseWriter, r *http.Request) {
-	answering(func(ctx context.Context) ([]sourceapi.Watch, error) {
-		var f sourceapi.WatchFilter
+	answering(func(ctx context.Context) ([]hbasemodel.Watch, error) {
+		var f hbasemodel.WatchFilter
 		if err := json.Unmarshal([]byte(r.FormValue("filter")), &f); err != nil {
 			return nil, err
 		}

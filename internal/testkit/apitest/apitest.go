@@ -13,7 +13,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/regions"
@@ -43,10 +42,10 @@ func NewQuorum() *sourcetest.Quorum {
 		Total: 1, BySession: []hbasemodel.SessionCount{{Session: 0x12, Count: 1}},
 		ByPath: []hbasemodel.PathCount{{Path: "/hbase/master", Count: 1}},
 	})
-	q.SetTraffic(sourceapi.Traffic{
-		Misses:   []sourceapi.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
-		Refused:  []sourceapi.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
-		Openings: []sourceapi.AddressCount{{Address: "10.0.0.9", Count: 2}},
+	q.SetTraffic(hbasemodel.Traffic{
+		Misses:   []hbasemodel.Miss{{Path: "/hbase-unsecure/hbaseid", Address: "10.0.0.9", Count: 3, Last: Start}},
+		Refused:  []hbasemodel.Refusal{{Session: 0x13, Address: "10.0.0.8:4000", Count: 1, Last: Start}},
+		Openings: []hbasemodel.AddressCount{{Address: "10.0.0.9", Count: 2}},
 	})
 	return q
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 var errBroke = errors.New("the stream broke")
@@ -69,7 +68,7 @@ func (q *Quorum) SetAbout(a hbasemodel.About) { q.set(func() { q.about = a }) }
 func (q *Quorum) SetWatches(w hbasemodel.Watches) { q.set(func() { q.watches = &w }) }
 
 // SetTraffic makes tr what clients did that HBase's own never do.
-func (q *Quorum) SetTraffic(tr sourceapi.Traffic) { q.set(func() { q.traffic = tr }) }
+func (q *Quorum) SetTraffic(tr hbasemodel.Traffic) { q.set(func() { q.traffic = tr }) }
 
 // Meet makes sessions known. Their Ephemerals are the znodes that they own.
 func (q *Quorum) Meet(all ...hbasemodel.Session) {
@@ -195,6 +194,6 @@ func (q *Quorum) Watches(context.Context) (*hbasemodel.Watches, error) {
 }
 
 // Traffic implements sourceapi.TrafficRecorder.
-func (q *Quorum) Traffic(context.Context) (*sourceapi.Traffic, error) {
-	return answer(q, AskTraffic, func() *sourceapi.Traffic { tr := q.traffic; return &tr })
+func (q *Quorum) Traffic(context.Context) (*hbasemodel.Traffic, error) {
+	return answer(q, AskTraffic, func() *hbasemodel.Traffic { tr := q.traffic; return &tr })
 }

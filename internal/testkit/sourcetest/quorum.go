@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // Quorum is a quorum in memory. Make it with NewQuorum.
@@ -24,7 +23,7 @@ type Quorum struct {
 	sessions map[hbasemodel.SessionID]*hbasemodel.Session
 	about    hbasemodel.About
 	watches  *hbasemodel.Watches // nil: what the sessions say
-	traffic  sourceapi.Traffic
+	traffic  hbasemodel.Traffic
 	slow     time.Duration // of Sessions
 	asked    map[Question]int
 	refused  map[Question]error

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 // How old an answer of the quorum may be that pages share, and how long it may
@@ -62,7 +62,7 @@ func (v *pageView) asking(ctx context.Context) (context.Context, context.CancelF
 
 // sessions are the quorum's, by id.
 type sessions struct {
-	*monitor.Sessions
+	*apitypes.Sessions
 	byID map[hbasemodel.SessionID]*hbasemodel.Session
 }
 

@@ -3,8 +3,8 @@ package dashboard
 import (
 	"strings"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
@@ -29,7 +29,7 @@ func causeOf(l *hbasemodel.Leaver) cause {
 }
 
 // leaverOf returns how the server of a region left.
-func leaverOf(l *regions.Left) *hbasemodel.Leaver {
+func leaverOf(l *apitypes.Left) *hbasemodel.Leaver {
 	return serverstate.LeaverOf(hbasemodel.Event{Cause: l.Cause, Crashed: l.Crashed, Exit: l.Exit})
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
@@ -24,16 +23,16 @@ func (v *pageView) RegionStates() []report.RegionState {
 	return report.RegionStates(v.Verdict().Regions)
 }
 
-var faultWords = map[symptom.RegionFault]string{
-	symptom.RegionInTransition: "in transition",
-	symptom.RegionOnDeadServer: "on a dead server",
-	symptom.RegionNotServed:    "not served",
-	symptom.RegionNotOpen:      "not open",
-	symptom.RegionMissing:      "missing from hbase:meta",
+var faultWords = map[hbasemodel.RegionFault]string{
+	hbasemodel.RegionInTransition: "in transition",
+	hbasemodel.RegionOnDeadServer: "on a dead server",
+	hbasemodel.RegionNotServed:    "not served",
+	hbasemodel.RegionNotOpen:      "not open",
+	hbasemodel.RegionMissing:      "missing from hbase:meta",
 }
 
 // describeFault says why regions are unavailable.
-func describeFault(f symptom.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
+func describeFault(f hbasemodel.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
 
 // RegionsOf says how the regions of a table are. It returns nil for a table that is not enabled.
 func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
@@ -53,12 +52,12 @@ func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
 			continue
 		}
 		state := cause{textfmt.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
-		if g.Fault == symptom.RegionInTransition {
+		if g.Fault == hbasemodel.RegionInTransition {
 			state.Class = "warning"
 		}
 		all = append(all, state)
 	}
-	unreadable := func(f symptom.Fault) bool { return f.Table == t.Name && f.Kind == symptom.ReadsFail }
+	unreadable := func(f hbasemodel.ServerFault) bool { return f.Table == t.Name && f.Kind == hbasemodel.ReadsFail }
 	switch {
 	case slices.ContainsFunc(v.Snapshot.Probes.Faults, unreadable):
 		return append(all, cause{"reads fail", "critical"})

@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -48,18 +46,18 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 1
-			p.Census.Unavailable = []symptom.RegionGroup{
-				{Table: "k", Fault: symptom.RegionNotOpen, Count: 1, Names: []string{"all rows"}},
+			p.Census.Unavailable = []hbasemodel.RegionGroup{
+				{Table: "k", Fault: hbasemodel.RegionNotOpen, Count: 1, Names: []string{"all rows"}},
 			}
 		})
 		r.shows("/", "Some rows of table k are offline", "1 range of rows of table <b>k</b>: not open")
 
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 6
-			p.Census.Unavailable = []symptom.RegionGroup{
-				{Table: "k", Fault: symptom.RegionClosed, Count: 6, Names: []string{"1588230740"}},
+			p.Census.Unavailable = []hbasemodel.RegionGroup{
+				{Table: "k", Fault: hbasemodel.RegionClosed, Count: 6, Names: []string{"1588230740"}},
 			}
-			p.Hung = []symptom.HungWrites{{Server: sourcetest.Server(1)}}
+			p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(1)}}
 			p.Master.Procedures = &hbasemodel.MasterProcedures{
 				Count: 1, Rows: []hbasemodel.MasterProcedure{{ID: 7, Class: "<Stuck>", State: "WAITING"}},
 			}
@@ -96,7 +94,7 @@ func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
 		r.shows(page, green)
 		r.shows("/", ">1,234 req/s<")
 		r.probe(func(p *hbasemodel.Probes) {
-			p.Census.Unavailable = symptom.RegionGroups{{Table: "table00000", Fault: "closed", Count: 6}}
+			p.Census.Unavailable = hbasemodel.RegionGroups{{Table: "table00000", Fault: "closed", Count: 6}}
 		})
 		r.shows(page, "6 closed")
 		r.hides(page, green)
@@ -124,7 +122,7 @@ func TestOutageStaysVisibleWhenItIsOver(t *testing.T) {
 
 func TestOwnServersAreNotUnusualClients(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
-		r.q.SetTraffic(sourceapi.Traffic{Misses: []sourceapi.Miss{
+		r.q.SetTraffic(hbasemodel.Traffic{Misses: []hbasemodel.Miss{
 			{Path: "/hbase/hbaseid", Address: "10.7.7.1", Count: 2},
 			{Path: "/x/hbaseid", Address: "10.7.7.2", Count: 1},
 		}})

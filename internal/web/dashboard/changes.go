@@ -5,21 +5,22 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/monitor"
 )
 
 // maxChanges is how many changes of a znode its page shows.
 const maxChanges = 20
 
-var changeWords = map[sourceapi.ChangeKind]string{
-	sourceapi.ZnodeCreated: "Created", sourceapi.ZnodeDeleted: "Deleted",
-	sourceapi.DataSet: "Data set", sourceapi.ACLSet: "ACL set",
+var changeWords = map[hbasemodel.ChangeKind]string{
+	hbasemodel.ZnodeCreated: "Created", hbasemodel.ZnodeDeleted: "Deleted",
+	hbasemodel.DataSet: "Data set", hbasemodel.ACLSet: "ACL set",
 }
 
 // Changes returns the latest changes of the open znode, the latest first. They cover at least a day, and the last
 // change of its data. For a znode that does not exist, they cover the whole history.
-func (v *pageView) Changes() (*monitor.History, error) {
+func (v *pageView) Changes() (*apitypes.History, error) {
 	l := v.board.l
 	if v.readsRecent() {
 		recent, end, err := v.board.recent(v.ctx)

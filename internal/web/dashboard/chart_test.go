@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
@@ -28,17 +29,17 @@ func TestLane(t *testing.T) {
 
 // Events at about the same time share one mark, which has the tone of the worst.
 func TestMarks(t *testing.T) {
-	at := func(minute int, kind hbasemodel.EventKind) incident.Happening {
-		return incident.NewHappening(hbasemodel.Event{Kind: kind,
+	at := func(minute int, kind hbasemodel.EventKind) apitypes.DescribedEvent {
+		return incident.Describe(hbasemodel.Event{Kind: kind,
 			Time: hour(1).Add(time.Duration(minute) * time.Minute), Name: "x"})
 	}
-	all := []incident.Happening{
+	all := []apitypes.DescribedEvent{
 		at(-120, hbasemodel.TableState), at(0, hbasemodel.RegionServerOnline), at(1, hbasemodel.RegionServerOffline), at(2, hbasemodel.DrainStart),
 		at(2, hbasemodel.DrainStop), at(2, hbasemodel.NamespaceAdded), at(60, hbasemodel.PeerAdded),
 	}
 	want := []mark{
-		{10, hour(1), incident.Bad, "Region server left: x; Region server joined: x; Draining started: x; and 2 more"},
-		{20, hour(2), incident.Plain, "Peer added: x"},
+		{10, hour(1), apitypes.Bad, "Region server left: x; Region server joined: x; Draining started: x; and 2 more"},
+		{20, hour(2), apitypes.Plain, "Peer added: x"},
 	}
 	if got := marks(&chart{From: hour(0), To: hour(10)}, all); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)

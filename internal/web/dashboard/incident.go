@@ -5,10 +5,10 @@ import (
 	"sort"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
@@ -92,7 +92,7 @@ func (n incidentView) Stripes() (all []stripe) {
 
 // outageIn returns the index of the outage that explains a period, or -1. Of those that are severe enough, that is the
 // last one under way at its start, or else the first one within it.
-func (n incidentView) outageIn(p incident.Period) int {
+func (n incidentView) outageIn(p apitypes.Period) int {
 	found := -1
 	if p.State != string(monitor.Warning) && p.State != string(monitor.Critical) {
 		return found

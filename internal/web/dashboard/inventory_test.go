@@ -6,7 +6,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -25,7 +24,7 @@ func TestInventory(t *testing.T) {
 		r.l.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
 			Epoch:     masters.Active.Epoch,
 			Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady, AfterMs: 24_000},
-		}, Failures: []symptom.ProbeFailure{{Server: sourcetest.Server(0), Kind: symptom.FailureSilent}}})
+		}, Failures: []hbasemodel.ProbeFailure{{Server: sourcetest.Server(0), Kind: hbasemodel.FailureSilent}}})
 		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{
 			Tables:     []*hbasemodel.Table{{Name: "orders"}, {Name: "users", State: payload.TableDisabled}},
 			Namespaces: []*hbasemodel.Namespace{{Name: "default"}},

@@ -3,8 +3,8 @@ package dashboard
 import (
 	"slices"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
@@ -52,7 +52,7 @@ func latest(wals []hbasemodel.WAL) hbasemodel.WAL {
 
 // roleCounts are how many sessions are of each role.
 type roleCounts struct {
-	Telling monitor.Telling
+	Telling apitypes.Completeness
 	Total   int
 	Roles   []struct {
 		Role             hbasemodel.Role
@@ -66,7 +66,7 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.Telling, r.Total = all.Telling, len(all.Rows)
+	r.Telling, r.Total = all.Completeness, len(all.Rows)
 	roles := hbasemodel.AllRoles()
 	r.Roles = slices.Grow(r.Roles, len(roles))[:len(roles)]
 	for i, role := range roles {
@@ -87,7 +87,7 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 
 // sessionList is the sessions of a page.
 type sessionList struct {
-	Telling monitor.Telling
+	Telling apitypes.Completeness
 	Roles   []hbasemodel.Role
 	Rows    []*hbasemodel.Session
 	Paging  paging
@@ -99,7 +99,7 @@ func (v *pageView) Sessions() (sessionList, error) {
 	if err != nil {
 		return sessionList{}, err
 	}
-	l := sessionList{Telling: all.Telling, Roles: hbasemodel.AllRoles()}
+	l := sessionList{Telling: all.Completeness, Roles: hbasemodel.AllRoles()}
 	l.Rows, l.Paging = paged(v, "part", all.Rows, v.matchesSession)
 	v.shownSessions = l.Rows
 	return l, nil
@@ -116,10 +116,10 @@ func (v *pageView) matchesSession(s *hbasemodel.Session) bool {
 }
 
 // Traffic gives what clients did that HBase's own never do.
-func (v *pageView) Traffic() (*monitor.Traffic, error) { return answered(v.board.l.Traffic(v.ctx)) }
+func (v *pageView) Traffic() (*apitypes.Traffic, error) { return answered(v.board.l.Traffic(v.ctx)) }
 
 // Others gives the programs beside HBase.
-func (v *pageView) Others() (*monitor.Others, error) { return answered(v.board.l.Others(v.ctx)) }
+func (v *pageView) Others() (*apitypes.Others, error) { return answered(v.board.l.Others(v.ctx)) }
 
 // ruleRow is a rule with how it stands.
 type ruleRow struct {

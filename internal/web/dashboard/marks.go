@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -17,7 +18,7 @@ import (
 type mark struct {
 	Percent float64
 	At      time.Time // the time of the first event
-	Tone    incident.Tone
+	Tone    apitypes.Tone
 	Words   string
 }
 
@@ -29,11 +30,11 @@ const (
 )
 
 // marks returns the chart's marks for events that are sorted by time.
-func marks(c *chart, all []incident.Happening) (marks []mark) {
-	all = slices.DeleteFunc(all, func(h incident.Happening) bool { return h.Time.Before(c.From) || h.Time.After(c.To) })
+func marks(c *chart, all []apitypes.DescribedEvent) (marks []mark) {
+	all = slices.DeleteFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.Before(c.From) || h.Time.After(c.To) })
 	for len(all) > 0 {
 		until := all[0].Time.Add(c.To.Sub(c.From) / maxMarks)
-		count := slices.IndexFunc(all, func(h incident.Happening) bool { return h.Time.After(until) })
+		count := slices.IndexFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.After(until) })
 		if count < 0 {
 			count = len(all)
 		}
@@ -43,15 +44,15 @@ func marks(c *chart, all []incident.Happening) (marks []mark) {
 	return marks
 }
 
-func newMark(c *chart, together []incident.Happening) mark {
-	m := mark{Percent: c.x(together[0].Time) / laneWidth * 100, At: together[0].Time, Tone: incident.Plain}
+func newMark(c *chart, together []apitypes.DescribedEvent) mark {
+	m := mark{Percent: c.x(together[0].Time) / laneWidth * 100, At: together[0].Time, Tone: apitypes.Plain}
 	var words []string
 	for _, h := range together {
-		if h.Tone == incident.Bad || m.Tone == incident.Plain {
+		if h.Tone == apitypes.Bad || m.Tone == apitypes.Plain {
 			m.Tone = h.Tone
 		}
 	}
-	slices.SortStableFunc(together, func(a, b incident.Happening) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(together, func(a, b apitypes.DescribedEvent) int { return rank(a) - rank(b) })
 	for _, h := range together[:min(len(together), maxMarkEvents)] {
 		words = append(words, h.String())
 	}
@@ -63,30 +64,30 @@ func newMark(c *chart, together []incident.Happening) mark {
 }
 
 // rank puts bad news first.
-func rank(h incident.Happening) int {
-	if h.Tone == incident.Bad {
+func rank(h apitypes.DescribedEvent) int {
+	if h.Tone == apitypes.Bad {
 		return 0
 	}
 	return 1
 }
 
 // happenings returns a cluster's events after a time.
-func happenings(l *monitor.Lookout, cluster string, after time.Time) (all []incident.Happening) {
+func happenings(l *monitor.Lookout, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
 	m := l.Model()
 	for _, e := range m.Events(0, math.MaxInt).Events {
 		if e.Cluster == cluster && e.Time.After(after) {
-			h := incident.NewHappening(e)
+			h := incident.Describe(e)
 			if e.Kind == hbasemodel.AnomalyRaised && e.New == string(doctor.Info) {
-				h.Tone, h.Words = incident.Plain, "Notice"
+				h.Tone, h.Words = apitypes.Plain, "Notice"
 			}
 			all = append(all, h)
 		}
 	}
 	for _, e := range l.MemberEntries(after, l.Now()) {
-		all = append(all, incident.Happening{
-			Event: hbasemodel.Event{Time: e.Time}, Topic: incident.TopicQuorum, Tone: e.Tone, Words: e.Text,
+		all = append(all, apitypes.DescribedEvent{
+			Event: hbasemodel.Event{Time: e.Time}, Topic: apitypes.TopicQuorum, Tone: e.Tone, Words: e.Text,
 		})
 	}
-	slices.SortStableFunc(all, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(all, func(a, b apitypes.DescribedEvent) int { return a.Time.Compare(b.Time) })
 	return all
 }

@@ -5,13 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
 // Members returns the quorum's own servers, or nil if they are not known. All cards of a page get the same.
-func (v *pageView) Members() *monitor.Members {
+func (v *pageView) Members() *apitypes.Members {
 	if v.members == nil {
 		v.members = v.board.l.Members()
 	}
@@ -55,7 +54,7 @@ func (v *pageView) QuorumAddresses() (all []string) {
 }
 
 // MemberEntries returns the events of the quorum itself, the latest first.
-func (v *pageView) MemberEntries() []incident.Entry {
+func (v *pageView) MemberEntries() []apitypes.Entry {
 	all := v.board.l.MemberEntries(time.Time{}, v.now)
 	slices.Reverse(all)
 	return all

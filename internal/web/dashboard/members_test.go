@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -18,18 +17,18 @@ import (
 // oneDown is a Census of three members, of which one is down.
 type oneDown struct{ monitor.Census }
 
-func (oneDown) Membership() *memberstatus.Membership {
-	members := []memberstatus.Member{
+func (oneDown) Membership() *membership.Membership {
+	members := []membership.Member{
 		{Name: "a", Up: true, ClientAddress: "a:2181"}, {Name: "b", Up: true, ClientAddress: "b:2182"}, {Name: "c"},
 	}
-	return &memberstatus.Membership{Members: members}
+	return &membership.Membership{Members: members}
 }
 
-func (oneDown) AddTraffic(*sourceapi.Traffic) {}
+func (oneDown) AddTraffic(*hbasemodel.Traffic) {}
 
 func (oneDown) MemberName(string) string { return "" }
 
-func (oneDown) Events() []memberstatus.MemberEvent { return make([]memberstatus.MemberEvent, 32) }
+func (oneDown) Events() []membership.MemberEvent { return make([]membership.MemberEvent, 32) }
 
 func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -67,7 +68,7 @@ func (v *pageView) Findings() findings {
 
 // Departures gives the servers that left together: the latest on the overview, region servers on their page, and
 // all on the timeline.
-func (v *pageView) Departures() part[*incident.Loss] {
+func (v *pageView) Departures() part[*apitypes.Loss] {
 	all := v.Snapshot.Departures
 	leavers := all.Rows
 	if sought := v.sought(); v.Page.path == "servers" {
@@ -77,10 +78,10 @@ func (v *pageView) Departures() part[*incident.Loss] {
 	}
 	losses := incident.Losses(v.Snapshot, leavers, v.knownSessions())
 	if v.Page.path == "" {
-		return part[*incident.Loss]{Keeping: all.Keeping, Rows: losses[:min(len(losses), fewRows)]}
+		return part[*apitypes.Loss]{Keeping: all.Keeping, Rows: losses[:min(len(losses), fewRows)]}
 	}
 	rows, p := pagedBy(v, "left", 2*fewRows, losses, nil)
-	return part[*incident.Loss]{all.Keeping, rows, p}
+	return part[*apitypes.Loss]{all.Keeping, rows, p}
 }
 
 // stateCount is how many tables are in a state.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -40,7 +41,7 @@ type pageView struct {
 	readZnode monitor.ZnodeFunc
 	lookup    *lookup           // nil until it is needed
 	assessed  *doctor.Anomalies // nil until it is needed
-	members   *monitor.Members  // nil until it is needed
+	members   *apitypes.Members // nil until it is needed
 	// shownSessions are the rows of the sessions card, in order.
 	shownSessions []*hbasemodel.Session
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/catalog"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
@@ -20,7 +21,7 @@ const fewRegions = 200
 type lookup struct {
 	table     *catalog.Table
 	tableErr  error
-	places    []regions.Place
+	places    []apitypes.Place
 	next      []byte
 	placesErr error
 }
@@ -64,9 +65,9 @@ func (v *pageView) ask() *lookup {
 			return
 		}
 		if len(row) > 0 {
-			var at regions.Place
+			var at apitypes.Place
 			at, l.placesErr = a.Locate(ctx, v.Cluster, table, row, true)
-			l.places = []regions.Place{at}
+			l.places = []apitypes.Place{at}
 			return
 		}
 		l.places, l.next, l.placesErr = a.Regions(ctx, v.Cluster, table, from, fewRegions)
@@ -156,7 +157,7 @@ func (v *pageView) Regions() any {
 	d := struct {
 		Name, Row string
 		Fault     *fault
-		Rows      []regions.Place
+		Rows      []apitypes.Place
 		Unserved  int
 		Disabled  bool   // so that no region is meant to be served
 		First     string // a link, empty on the first page

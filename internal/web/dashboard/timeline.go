@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
@@ -12,12 +13,12 @@ import (
 
 // happening is an event as it is shown.
 type happening struct {
-	incident.Happening
+	apitypes.DescribedEvent
 	// Sign is the class of its sign.
 	Sign string
 }
 
-func newHappening(h incident.Happening) happening {
+func newHappening(h apitypes.DescribedEvent) happening {
 	if h.Kind == hbasemodel.AnomalyRaised {
 		return happening{h, h.New}
 	}
@@ -28,16 +29,16 @@ func newHappening(h incident.Happening) happening {
 }
 
 // topicNames are the names of the topics that people call otherwise than the API does.
-var topicNames = map[incident.Topic]string{
-	incident.TopicWork: "switches and procedures", incident.TopicAnomaly: "problems",
+var topicNames = map[apitypes.Topic]string{
+	apitypes.TopicWork: "switches and procedures", apitypes.TopicAnomaly: "problems",
 }
 
 // TopicName gives the name of a topic in the filter.
-func (eventList) TopicName(t incident.Topic) string { return cmp.Or(topicNames[t], string(t)) }
+func (eventList) TopicName(t apitypes.Topic) string { return cmp.Or(topicNames[t], string(t)) }
 
 // eventList is the events of a page.
 type eventList struct {
-	Topics []incident.Topic
+	Topics []apitypes.Topic
 	Rows   []happening
 	Paging paging
 	// CutTo is the limit on events if it has been reached, and otherwise 0.
@@ -46,7 +47,7 @@ type eventList struct {
 
 // Events gives what happened, the latest first. If the chart is zoomed, it gives only what the chart shows.
 func (v *pageView) Events() eventList {
-	sought, about := v.sought(), incident.Topic(v.Ask("topic"))
+	sought, about := v.sought(), apitypes.Topic(v.Ask("topic"))
 	c := &chart{At: v.now}
 	v.frame(c, v.end())
 	var all []happening

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
 )
 
@@ -16,7 +16,7 @@ const watchesPerPage = 20
 
 // watchCounts is a page of the watched znodes.
 type watchCounts struct {
-	*monitor.Watches
+	*apitypes.Watches
 	Rows   []hbasemodel.PathCount
 	Paging paging
 }
@@ -35,7 +35,7 @@ func (v *pageView) Watches() (watchCounts, error) {
 // watchList is a page of watches.
 type watchList struct {
 	*monitor.Watchers
-	Rows   []sourceapi.Watch
+	Rows   []hbasemodel.Watch
 	Paging paging
 	// Sessions are those whose watches are listed. It is empty for the watchers of a znode.
 	Sessions []hbasemodel.SessionID
@@ -50,24 +50,24 @@ func (v *pageView) SessionWatches() (*watchList, error) {
 	if err != nil || !all.Told {
 		return nil, err
 	}
-	var f sourceapi.WatchFilter
+	var f hbasemodel.WatchFilter
 	for _, s := range all.Rows {
 		if v.matchesSession(s) {
 			f.Sessions = append(f.Sessions, s.ID)
 		}
 	}
 	if len(f.Sessions) == 0 {
-		return &watchList{Watchers: &monitor.Watchers{Telling: monitor.Telling{Told: true}}}, nil
+		return &watchList{Watchers: &monitor.Watchers{Completeness: apitypes.Completeness{Told: true}}}, nil
 	}
 	return v.watchList(f)
 }
 
 // Watchers returns the sessions that watch the open znode.
 func (v *pageView) Watchers() (*watchList, error) {
-	return v.watchList(sourceapi.WatchFilter{Path: v.ZnodePath()})
+	return v.watchList(hbasemodel.WatchFilter{Path: v.ZnodePath()})
 }
 
-func (v *pageView) watchList(f sourceapi.WatchFilter) (*watchList, error) {
+func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
 	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
 	byFilter, _ := v.board.answers.watchers.get(v, freshSessions, fresh) // cannot fail
 	entry, _ := byFilter.LoadOrStore(fmt.Sprint(f), &cached[*monitor.Watchers]{})

@@ -11,9 +11,10 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/hquorum/hquorum/api/apitypes"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/report"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
@@ -47,7 +48,7 @@ var words = template.FuncMap{
 	"bytes64": func(n int) string { return humanize.IBytes(uint64(n)) },
 	"latest":  latest,
 
-	"changed":     func(k sourceapi.ChangeKind) string { return changeWords[k] },
+	"changed":     func(k hbasemodel.ChangeKind) string { return changeWords[k] },
 	"permissions": permissions,
 
 	"dump":   dump,
@@ -101,7 +102,7 @@ func prose(text string) template.HTML {
 }
 
 // whenLost says when servers left, in the reader's zone. All its words are ours, so there is nothing to escape.
-func whenLost(l *incident.Loss) template.HTML {
+func whenLost(l *apitypes.Loss) template.HTML {
 	return template.HTML(incident.When(l, func(t time.Time) string { return string(timeTag("at", t)) }))
 }
 

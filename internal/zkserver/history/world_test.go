@@ -14,6 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/disk"
@@ -177,7 +178,7 @@ func (w *world) files() (all []byte) {
 func (w *world) keeps(data []byte) bool { return bytes.Contains(w.files(), data) }
 
 // report returns the incident of a period that has just ended.
-func (w *world) report(last time.Duration) *monitor.Incident {
+func (w *world) report(last time.Duration) *apitypes.Incident {
 	w.Helper()
 	end := time.Now()
 	w.pass(time.Second)
@@ -207,7 +208,7 @@ func (w *world) effort() float64 {
 }
 
 // lost returns how many region servers have left according to a report.
-func lost(i *monitor.Incident) (count int) {
+func lost(i *apitypes.Incident) (count int) {
 	for _, row := range i.Rows {
 		if row.Kind == hbasemodel.RegionServerOffline {
 			count++

@@ -18,7 +18,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -148,7 +148,7 @@ func (s *site) exports(line string) {
 func (s *site) finds(rules, text string) {
 	s.Helper()
 	poll.UntilNil(s, patience, "the doctor", func() error {
-		var m monitor.Members
+		var m apitypes.Members
 		out, err := s.run("quorum", "-o", "json")
 		if err = errors.Join(err, json.Unmarshal([]byte(out), &m)); err != nil {
 			return err

@@ -13,7 +13,6 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/apitest"
@@ -195,8 +194,8 @@ var words = []struct {
 	{"Place", "liveness", []any{locate.Unknown, locate.Live, locate.Gone}},
 	{"Left", "cause", causes},
 	{"LookoutChange", "cause", causes},
-	{"LookoutChange", "kind", []any{sourceapi.ZnodeCreated, sourceapi.ZnodeDeleted, sourceapi.DataSet,
-		sourceapi.ACLSet}},
+	{"LookoutChange", "kind", []any{hbasemodel.ZnodeCreated, hbasemodel.ZnodeDeleted, hbasemodel.DataSet,
+		hbasemodel.ACLSet}},
 }
 
 var (

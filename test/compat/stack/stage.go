@@ -19,9 +19,9 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/cli"
-	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -229,7 +229,7 @@ func (s *stage) children(path string, want ...string) func() string {
 func (s *stage) shown(name, leader string, members int) {
 	s.Helper()
 	s.await("hquorum shows that", func() string {
-		var others monitor.Others
+		var others apitypes.Others
 		if err := s.hquorum(&others, "others"); err != nil {
 			return err.Error()
 		}

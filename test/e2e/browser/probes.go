@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/hbase/symptom"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -44,11 +43,11 @@ func (s *Stage) probe(outage bool) {
 func addOutage(p *hbasemodel.Probes, since time.Time) {
 	dead := sourcetest.Server(9)
 	p.Census.Counts.Offline = 27
-	p.Census.Unavailable = []symptom.RegionGroup{{
-		Table: "table00002", Fault: symptom.RegionOnDeadServer, Count: 27, Server: dead, Since: since,
+	p.Census.Unavailable = []hbasemodel.RegionGroup{{
+		Table: "table00002", Fault: hbasemodel.RegionOnDeadServer, Count: 27, Server: dead, Since: since,
 		Names: []string{"0123456789abcdef0123456789abcdef"},
 	}}
-	p.Hung = []symptom.HungWrites{{Server: sourcetest.Server(4), Since: since, Seen: p.Census.At}}
+	p.Hung = []hbasemodel.HungWrites{{Server: sourcetest.Server(4), Since: since, Seen: p.Census.At}}
 	p.Master.Procedures = &hbasemodel.MasterProcedures{Count: 1, Rows: []hbasemodel.MasterProcedure{{
 		ID: 41, Class: "ServerCrashProcedure", State: "WAITING", Since: since, Server: dead,
 		WaitsFor: &hbasemodel.MasterProcedure{ID: 42, Class: "SplitWALProcedure", State: "RUNNABLE", WAL: "rs0009.17"},

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
@@ -83,13 +84,13 @@ func (w *ward) expectNothingRed(since string) {
 	if !hasAll(text, want...) {
 		w.t.Errorf("got the incident above; want %q in it", want)
 	}
-	var page monitor.Incident
+	var page apitypes.Incident
 	w.must(json.Unmarshal([]byte(w.ask(w.views()[0], "incident", "--since", since, "-o", "json")), &page))
 	for _, h := range page.Rows {
-		page.Members = append(page.Members, h.Entry())
+		page.Members = append(page.Members, incident.EntryOf(&h))
 	}
 	for _, e := range page.Members {
-		if e.Tone == incident.Bad && e.Severity != doctor.Warning {
+		if e.Tone == apitypes.Bad && e.Severity != doctor.Warning {
 			w.t.Errorf("got %q %q in red; want nothing red", e.Text, e.Details)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
@@ -100,5 +100,5 @@ func (d *day) elected(name string) {
 
 // flushHistory asks a question that waits until the history is written.
 func (d *day) flushHistory() {
-	d.read(new(monitor.History), append([]string{"history", parent}, d.past...)...)
+	d.read(new(apitypes.History), append([]string{"history", parent}, d.past...)...)
 }

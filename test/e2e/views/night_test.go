@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -64,7 +63,7 @@ func (d *day) incident(onHquorum bool) {
 	d.elected(backup)
 
 	args := slices.Concat([]string{"incident", "--since", begun.Format(time.RFC3339Nano)}, d.past)
-	var page monitor.Incident
+	var page apitypes.Incident
 	d.read(&page, args...)
 	text, err := d.run(args...)
 	d.must(err)
@@ -79,7 +78,7 @@ func (d *day) incident(onHquorum bool) {
 		{hbasemodel.TableState, "old", ""},
 		{hbasemodel.ZnodeChanged, "/hbase/flush-table-proc/abort", ""},
 	} {
-		at := slices.IndexFunc(page.Rows, func(h incident.Happening) bool {
+		at := slices.IndexFunc(page.Rows, func(h apitypes.DescribedEvent) bool {
 			return h.Kind == want.kind && h.Subject == want.subject &&
 				(h.Cause == want.cause || h.Cause == hbasemodel.CauseWithdrawn && want.cause == hbasemodel.CauseClosed)
 		})
@@ -92,10 +91,10 @@ func (d *day) incident(onHquorum bool) {
 		}
 	}
 	if outage := slices.ContainsFunc(page.Rows,
-		func(h incident.Happening) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
+		func(h apitypes.DescribedEvent) bool { return h.Kind == hbasemodel.OutageSeen }); outage != onHquorum {
 		d.t.Errorf("an outage of the quorum is told: %v", outage)
 	}
-	if !slices.IsSortedFunc(page.Rows, func(a, b incident.Happening) int { return a.Time.Compare(b.Time) }) ||
+	if !slices.IsSortedFunc(page.Rows, func(a, b apitypes.DescribedEvent) int { return a.Time.Compare(b.Time) }) ||
 		page.Verdict.Headline == "" || len(page.Outages) == 0 || len(page.Untold) == 0 {
 		d.t.Errorf("got %+v; want sorted rows, a verdict, outages, and untold events", page)
 	}

@@ -10,10 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/cli"
-	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
-	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
@@ -54,7 +53,7 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	if !slices.ContainsFunc(slices.Concat(found.Rows, found.Pending), noBackup) {
 		d.t.Errorf("got the findings %v; want M9 for %s", found, master)
 	}
-	var difference monitor.Difference
+	var difference apitypes.Difference
 	d.read(&difference, append(slices.Clone(d.past), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
 	kinds := map[hbasemodel.EventKind]bool{}
 	for _, e := range difference.Rows {
@@ -63,10 +62,10 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	if !kinds[hbasemodel.MasterElected] || !kinds[hbasemodel.RegionServerOffline] || !kinds[hbasemodel.TableState] {
 		d.t.Errorf("different: %v", kinds)
 	}
-	var history monitor.History
+	var history apitypes.History
 	d.read(&history, append(slices.Clone(d.past), "history", "/hbase/master", "--at", at)...)
-	if !slices.ContainsFunc(history.Rows, func(c *monitor.Change) bool {
-		return c.Kind == sourceapi.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
+	if !slices.ContainsFunc(history.Rows, func(c *apitypes.Change) bool {
+		return c.Kind == hbasemodel.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
 	}) {
 		for _, c := range history.Rows {
 			d.t.Errorf("/hbase/master: %+v", c)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -86,7 +86,7 @@ func (s *site) whole() {
 				return err
 			}
 			defer answer.Body.Close()
-			var m memberstatus.Membership
+			var m membership.Membership
 			err = json.NewDecoder(answer.Body).Decode(&m)
 			if err == nil && (m.Present() != len(s.servers) || m.Survives < 0) {
 				return fmt.Errorf("got %s", &m)

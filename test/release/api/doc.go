@@ -8,7 +8,7 @@
 // CI only compiles the examples, and plays HBase. The suite upgrade runs them, and starts a real HBase.
 //
 // breaks_test.go lists what was broken on purpose. testdata/added.txt lists the names that were exported on purpose.
-// limits_test.go keeps the public API small.
+// readable_test.go keeps internal types out of public signatures.
 //
 // Git does not have the release's --help, so testdata/flags.txt and keys.txt are recorded from it. After a release,
 // run `go -C test test ./release/api -run 'TestFlags|TestKeys' -write` on its commit. Then change the constants in

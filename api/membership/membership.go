@@ -1,5 +1,4 @@
-// Package membership describes the servers of a quorum, as the doctor and the screens see them.
-package memberstatus
+package membership
 
 import (
 	"fmt"
@@ -26,6 +25,61 @@ type Membership struct {
 	Move *Move `json:"move,omitempty" doc:"the state of the move from ZooKeeper, or of the way back"`
 	// Apart groups the servers of a client's list by their quorums. Only that client can know it.
 	Apart [][]string `json:"-"`
+}
+
+// Refused reports whether an external etcd runs, but lets hquorum in nowhere.
+func (m *Membership) Refused() bool {
+	return slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Refuses }) &&
+		!slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Up })
+}
+
+// Present counts the members that are up.
+func (m *Membership) Present() (n int) {
+	for _, member := range m.Members {
+		if member.Up {
+			n++
+		}
+	}
+	return n
+}
+
+// Leader returns the name of the member that leads, or "".
+func (m *Membership) Leader() string {
+	for _, member := range m.Members {
+		if member.Up && member.Role == MemberLeader {
+			return member.Name
+		}
+	}
+	return ""
+}
+
+// String returns a summary such as "3 of 3 members, zk2 leads, survives 1 failure".
+func (m *Membership) String() string {
+	if len(m.Members) == 1 && len(m.Etcd) == 0 && m.Survives == 0 {
+		return "a single server, " + m.Members[0].Name
+	}
+	text := fmt.Sprintf("%d of %d members", m.Present(), len(m.Members))
+	if leader := m.Leader(); leader != "" && m.Survives >= 0 {
+		text += ", " + leader + " leads"
+	}
+	if m.Refused() {
+		return text + ", but etcd refuses hquorum"
+	}
+	if m.Survives >= 0 && slices.ContainsFunc(m.Members, func(m Member) bool { return m.Up && m.Full }) {
+		return text + ", but etcd is full"
+	}
+	switch m.Survives {
+	case -1:
+		if len(m.Etcd) > 0 {
+			return text + ", but etcd has no majority"
+		}
+		return text + ", no majority"
+	case 0:
+		return text + ", survives no failure"
+	case 1:
+		return text + ", survives 1 failure"
+	}
+	return fmt.Sprintf("%s, survives %d failures", text, m.Survives)
 }
 
 // Move is the state of the move from ZooKeeper, or of the way back.
@@ -173,61 +227,6 @@ type Database struct {
 
 // NearlyFull reports whether the file has reached 80% of the quota.
 func (d Database) NearlyFull() bool { return d.Quota > 0 && d.Size >= d.Quota/5*4 }
-
-// Refused reports whether an external etcd runs, but lets hquorum in nowhere.
-func (m *Membership) Refused() bool {
-	return slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Refuses }) &&
-		!slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Up })
-}
-
-// Present counts the members that are up.
-func (m *Membership) Present() (n int) {
-	for _, member := range m.Members {
-		if member.Up {
-			n++
-		}
-	}
-	return n
-}
-
-// Leader returns the name of the member that leads, or "".
-func (m *Membership) Leader() string {
-	for _, member := range m.Members {
-		if member.Up && member.Role == MemberLeader {
-			return member.Name
-		}
-	}
-	return ""
-}
-
-// String returns a summary such as "3 of 3 members, zk2 leads, survives 1 failure".
-func (m *Membership) String() string {
-	if len(m.Members) == 1 && len(m.Etcd) == 0 && m.Survives == 0 {
-		return "a single server, " + m.Members[0].Name
-	}
-	text := fmt.Sprintf("%d of %d members", m.Present(), len(m.Members))
-	if leader := m.Leader(); leader != "" && m.Survives >= 0 {
-		text += ", " + leader + " leads"
-	}
-	if m.Refused() {
-		return text + ", but etcd refuses hquorum"
-	}
-	if m.Survives >= 0 && slices.ContainsFunc(m.Members, func(m Member) bool { return m.Up && m.Full }) {
-		return text + ", but etcd is full"
-	}
-	switch m.Survives {
-	case -1:
-		if len(m.Etcd) > 0 {
-			return text + ", but etcd has no majority"
-		}
-		return text + ", no majority"
-	case 0:
-		return text + ", survives no failure"
-	case 1:
-		return text + ", survives 1 failure"
-	}
-	return fmt.Sprintf("%s, survives %d failures", text, m.Survives)
-}
 
 // MemberEvent is something that happened to the quorum itself.
 type MemberEvent struct {

@@ -1,4 +1,4 @@
-package zkserver
+package shim
 
 import (
 	"reflect"
@@ -9,8 +9,8 @@ import (
 
 // Each setting reaches the field of its name, and no other.
 func TestSettingsAreObeyed(t *testing.T) {
-	for field := range reflect.TypeFor[Settings]().Fields() {
-		var s Settings
+	for field := range reflect.TypeFor[Config]().Fields() {
+		var s Config
 		switch v := reflect.ValueOf(&s).Elem().FieldByName(field.Name); v.Kind() {
 		case reflect.String:
 			v.SetString("set")
@@ -27,9 +27,9 @@ func TestSettingsAreObeyed(t *testing.T) {
 		default:
 			v.SetInt(1)
 		}
-		for other, v := range reflect.ValueOf(s.Config()).Fields() {
+		for other, v := range reflect.ValueOf(s.engine()).Fields() {
 			if got, want := !v.IsZero(), other.Name == field.Name; got != want {
-				t.Errorf("with Settings.%s, Config.%s is set: %v; want %v", field.Name, other.Name, got, want)
+				t.Errorf("with Config.%s, the engine's %s is set: %v; want %v", field.Name, other.Name, got, want)
 			}
 		}
 	}
