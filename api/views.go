@@ -150,7 +150,7 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 	}
 	why := "ZooKeeper does not record that" + textfmt.FlagOrField("; --zk-data reads it from ZooKeeper's files", "")
 	if about.Kind == "hquorum" {
-		why = "hquorum keeps no departures here, hides them because of ACLs, or is of release 1.7"
+		why = "hquorum keeps no departures here, or hides them because of ACLs"
 	}
 	return hbasemodel.Keeping{Availability: hbasemodel.NotKept, Reason: "cannot tell which servers have left: " + why}
 }

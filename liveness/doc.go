@@ -7,7 +7,7 @@
 // socket (quorum.Options.Dial: shim.Server.Dial). One that has only etcd's or PD's
 // endpoints holds a shim.Server without a listener on the same etcd and prefix; it is
 // then a server of the quorum like the others. A zksource learns the causes from
-// hquorum's client port. ZooKeeper and hquorum 1.7 report none, and ACLs can hide them.
+// hquorum's client port. ZooKeeper reports none, and ACLs can hide them.
 // Then Offline.Cause is unknown, and no BackendStall is recognised.
 //
 // Register promises that

@@ -3,7 +3,6 @@ package membership
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -176,17 +175,6 @@ func (m *Member) SetCondition(c Condition) {
 	} else if c.Has(DiskHangs) {
 		m.Hangs = "disk"
 	}
-}
-
-// CausesInText returns the causes in a report of release 1.7.0, which has only these fields.
-func (m *Member) CausesInText() Causes {
-	named := func(cause string) bool { return cause != "" && strings.Contains(m.Unready, cause) }
-	return Suspended.If(!m.Aside && m.Problem != "") | NoLease.If(m.Aside && m.Problem == "") |
-		Aside.If(m.Aside) | Full.If(m.Full) | Standby.If(m.Standby) |
-		BadDisk.If(m.DiskProblem != "") |
-		DiskFull.If(strings.Contains(m.DiskProblem, "no space left")) |
-		NoPort.If(m.PortProblem != "") | Unready.If(m.Unready != "") |
-		Unexplained.If(m.Unready != "" && !named(m.StorageProblem) && !named(m.PortProblem))
 }
 
 // EtcdMember is an endpoint of an external etcd. Its figures are zero if etcd does not report them.

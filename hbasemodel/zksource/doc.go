@@ -14,7 +14,7 @@
 //
 // hquorum reports why a master or region server has left, unless ACLs hide that from the session. The cause comes
 // before the deletion. A correction, such as an abort, comes within a second, or within ten if nobody has left for
-// half a minute. That costs one read each time. ZooKeeper and hquorum 1.7 report no causes, and are asked only once.
+// half a minute. That costs one read each time. ZooKeeper reports no causes, and is asked only once.
 //
 // Each call of Follow is one session, and ends when the connection is lost. Its error says what each server did. You
 // may call it in a loop, because it waits for up to ten seconds after failures. Use one Follow at a time.

@@ -144,7 +144,7 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 		return "", err
 	}
 	said := strings.TrimSpace(string(body))
-	if !isHealthAnswer(response, said) {
+	if !isHealthAnswer(response) {
 		return "", fmt.Errorf("another program than hquorum answers at %s (%s): `ss -ltnp` names it. Stop it, or give "+
 			"hquorum another --admin-listen", where.Host, response.Status)
 	}
@@ -154,13 +154,12 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 	return said, nil
 }
 
-// isHealthAnswer reports whether a response may come from hquorum. Every release answers in plain text.
-func isHealthAnswer(response *http.Response, said string) bool {
+// isHealthAnswer reports whether a response may come from hquorum. hquorum answers in plain text.
+func isHealthAnswer(response *http.Response) bool {
 	plain := strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain")
 	switch response.StatusCode {
 	case http.StatusOK:
-		old := said == "ok" || strings.HasPrefix(said, "starting: ") // release 1.7.0 sends these without the header
-		return plain && (old || response.Header.Get("Cache-Control") == "no-store")
+		return plain && response.Header.Get("Cache-Control") == "no-store"
 	case http.StatusForbidden, http.StatusServiceUnavailable:
 		return plain
 	}

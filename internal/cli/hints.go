@@ -80,9 +80,6 @@ func hintFlag(cmd *cobra.Command, err error) error {
 	if letters := unknown.GetSpecifiedShortnames(); len(letters) > 1 { // a long name after one dash
 		word, _, _ = strings.Cut(letters, "=")
 	}
-	if word == "alone" {
-		return fmt.Errorf("%w; it is no longer needed, so remove it", err)
-	}
 	owner, prefix := cmd, "--"
 	if !cmd.HasParent() { // other servers need no command before their flags
 		owner, _, _ = cmd.Find([]string{"serve"}) // it exists

@@ -20,7 +20,6 @@ func TestMistakesGetHints(t *testing.T) {
 		"status -zk a:2181":              "did you mean --zk?",
 		"zk -zk a:2181 ls /":             "did you mean --zk?",
 		"member list --datadir d":        "did you mean --data-dir?",
-		"serve --alone":                  "it is no longer needed, so remove it",
 		"zk --auth digest:a:b ls /":      "did you mean --zk-auth or --at?",
 		"serve --json":                   "unknown flag: --json; see hquorum serve --help",
 		"status --nothing-like-it":       "; see hquorum status --help",

@@ -14,7 +14,6 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
-	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -35,9 +34,6 @@ func Main(commit string) int {
 		return 0
 	case errors.As(err, &verdict): // the command has printed its result
 		return int(verdict)
-	case errors.As(err, new(config.RewriteError)):
-		root.PrintErrln("hquorum:", err)
-		return 1
 	case closedOutput(err):
 		return 128 + int(syscall.SIGPIPE) // as if the signal had ended the command
 	}

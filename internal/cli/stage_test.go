@@ -71,10 +71,21 @@ func (c *census) change(edit func(*membership.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
-	for i, m := range c.m.Members { // a scenario describes them in text
-		report := &memberstatus.Report{Causes: m.CausesInText()}
+	for i, m := range c.m.Members {
+		report := &memberstatus.Report{Causes: causesOf(m)}
 		c.m.Members[i].Condition = memberstatus.Evaluate(memberstatus.Evidence{Missing: !m.Up && m.Unready == "", Report: report})
 	}
+}
+
+// causesOf returns the causes of a member that a scenario describes in text.
+func causesOf(m membership.Member) membership.Causes {
+	named := func(cause string) bool { return cause != "" && strings.Contains(m.Unready, cause) }
+	return membership.Suspended.If(!m.Aside && m.Problem != "") | membership.NoLease.If(m.Aside && m.Problem == "") |
+		membership.Aside.If(m.Aside) | membership.Full.If(m.Full) | membership.Standby.If(m.Standby) |
+		membership.BadDisk.If(m.DiskProblem != "") |
+		membership.DiskFull.If(strings.Contains(m.DiskProblem, "no space left")) |
+		membership.NoPort.If(m.PortProblem != "") | membership.Unready.If(m.Unready != "") |
+		membership.Unexplained.If(m.Unready != "" && !named(m.StorageProblem) && !named(m.PortProblem))
 }
 
 func (c *census) Membership() *membership.Membership {

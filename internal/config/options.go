@@ -111,7 +111,6 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	textVar(fs, &o.Member.Listen, "listen-peer", "",
 		"URL where this member listens for the others, such as https://10.0.0.1:2380; empty: its address in --members").
 		in(peersGroup)
-	registerRemoved(fs)
 	pathVar(fs, &o.Member.TLS.CA, "peer-cacert", "", "file with the CA certificates for the other members").
 		in(peersGroup)
 	pathVar(fs, &o.Member.TLS.Cert, "peer-cert", "",

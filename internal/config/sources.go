@@ -65,9 +65,6 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			warnings = append(warnings, s.File+emptyFileWarning)
 		}
 		for _, v := range values {
-			if v.name == "alone" {
-				return Found{}, fmt.Errorf("%s: the option alone is no longer needed, so remove it", v.origin)
-			}
 			if _, known := open[v.name]; !known {
 				return Found{}, fmt.Errorf("%s: unknown option %q; `hquorum serve --help` lists them", v.origin, v.name)
 			}
@@ -112,9 +109,6 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 		if err := set.Set("members", strings.Join(zoo.servers.members(), ",")); err != nil {
 			return Found{}, fmt.Errorf("%s: %w", origins["members"], unwrapFlag(err))
 		}
-	}
-	if err := refuseRemoved(set, origins); err != nil {
-		return Found{}, err
 	}
 	if keys := strings.Join(zoo.ignored, ", "); keys != "" {
 		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: not used by hquorum, ignored: %s", s.ZooCfg, keys))
@@ -275,3 +269,5 @@ func readText(flag, path string) (string, error) {
 	}
 	return invisibleChars.Replace(string(text)), nil
 }
+
+func valueOf(set *pflag.FlagSet, name string) string { return text(set.Lookup(name).Value) }

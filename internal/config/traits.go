@@ -62,11 +62,7 @@ var declarations = sync.OnceValue(func() (all []*pflag.Flag) {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	set.SortFlags = false
 	new(Options).Register(set)
-	set.VisitAll(func(f *pflag.Flag) {
-		if !slices.Contains(removedOptions, f.Name) {
-			all = append(all, f)
-		}
-	})
+	set.VisitAll(func(f *pflag.Flag) { all = append(all, f) })
 	return all
 })
 

@@ -198,7 +198,7 @@ func (m *member) serving(self *bootstrap.Greeting, others []bootstrap.Reply) {
 		m.etcd.Load().Stop()
 		return
 	}
-	m.port.Tighten(self, others)
+	m.port.Tighten()
 	m.reportForeign(bootstrap.Foreign(self, others))
 }
 

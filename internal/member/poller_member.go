@@ -39,7 +39,7 @@ func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 		if g == nil || other.ID == m.ID {
 			continue
 		}
-		if g.Static || len(g.List) == 0 || slices.ContainsFunc(g.List, m.At) {
+		if len(g.List) == 0 || slices.ContainsFunc(g.List, m.At) {
 			return false
 		}
 		unlisted = true

@@ -51,16 +51,8 @@ func Leave(ctx context.Context, dir string, to persistence.Member) (before bool,
 	return said == leftBefore, err
 }
 
-// nothingToCancel is the answer to Stay if the quorum has not left.
-const nothingToCancel = "nothing to do: there is no hquorum leave to cancel. " +
-	"To give up the way back to ZooKeeper, add --for-good"
-
 // Stay orders the server running in dir to cancel Leave, and returns a description of what it did.
 func Stay(ctx context.Context, dir string) (string, error) {
-	r, err := FindRoute(ctx, dir)
-	if err == nil && r != nil && r.Refusal == "" && !r.Left { // release 1.7.0 would give up the way back
-		return nothingToCancel, nil
-	}
 	return order[string](ctx, backend.Manage(dir), stayPath)
 }
 

@@ -197,3 +197,7 @@ func (w *wayBack) cancel(ctx context.Context) error {
 	w.paused("stay", time.UnixMilli(source.Since), time.Now())
 	return nil
 }
+
+// nothingToCancel is the answer to Stay if the quorum has not left.
+const nothingToCancel = "nothing to do: there is no hquorum leave to cancel. " +
+	"To give up the way back to ZooKeeper, add --for-good"

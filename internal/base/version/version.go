@@ -8,7 +8,7 @@ import "github.com/coreos/go-semver/semver"
 const Number = "1.9.0"
 
 // Oldest is the oldest release that may run beside this one.
-const Oldest = "1.7.0"
+const Oldest = "1.8.0"
 
 // TooOld reports whether release is a version before Oldest.
 func TooOld(release string) bool {

@@ -25,9 +25,7 @@ type Greeting struct {
 	Process string `json:"process,omitempty"`
 	// List holds the server's configured member addresses, sorted.
 	List []string `json:"list,omitempty"`
-	// Static means that the server runs release 1.7.0 with --initial-cluster, and has yet to switch to --members.
-	Static bool `json:"static,omitempty"`
-	// Certified means that the server presents its member's certificate for forwarded writes, too.
+	// Certified is always true. Without it, release 1.8.0 would accept the key in the store at its peer port.
 	Certified bool `json:"certified,omitempty"`
 	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
 	Former bool `json:"former,omitempty"`
@@ -53,7 +51,7 @@ type Greeting struct {
 	Token string `json:"token,omitempty"`
 	// Serves means that the server's etcd is running and names a leader. One that Hangs may name it for ever.
 	Serves bool `json:"serves,omitempty"`
-	// Leader is that leader's ID. Release 1.7.0 does not tell it.
+	// Leader is that leader's ID.
 	Leader string `json:"leader,omitempty"`
 	// Flush is the longest recent flush of the server's disk. It is 0 if that is unknown, or if the disk fails.
 	Flush time.Duration `json:"flush,omitempty"`
@@ -74,7 +72,6 @@ type Member struct {
 	Name    string   `json:"name,omitempty"`
 	URLs    []string `json:"urls"`
 	Learner bool     `json:"learner,omitempty"`
-	Started bool     `json:"started,omitempty"` // at least once; a Static server reads it
 }
 
 // Reply is the outcome of greeting an address.
@@ -128,7 +125,7 @@ func (g *Greeting) Votes() bool {
 func (g *Greeting) HasMajorityOf(list []string) bool { return 2*g.Voters() > len(list) }
 
 func (g *Greeting) sameList(other *Greeting) bool {
-	return slices.Equal(g.List, other.List) && g.Static == other.Static
+	return slices.Equal(g.List, other.List)
 }
 
 // label returns the server's name for messages, or its address if the name is unknown.

@@ -52,8 +52,6 @@ func (r Reply) obstacle(self *Greeting) string {
 	switch {
 	case r.Greeting == nil:
 		return r.Failure
-	case r.Static:
-		return "still runs with --initial-cluster (use --members on all)"
 	case !r.sameList(self):
 		return fmt.Sprintf("lists %s in --members, and this server lists %s (use the same list on all)",
 			strings.Join(r.List, ","), strings.Join(self.List, ","))

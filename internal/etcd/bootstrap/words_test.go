@@ -10,7 +10,7 @@ import (
 func server(i int, quorum string, voters ...int) *Greeting {
 	g := &Greeting{Name: addresses[i][:1], URL: urls[i], ID: addresses[i], List: addresses[:3], Quorum: quorum}
 	for _, v := range voters {
-		g.Members = append(g.Members, Member{ID: addresses[v], Name: addresses[v][:1], URLs: urls[v : v+1], Started: true})
+		g.Members = append(g.Members, Member{ID: addresses[v], Name: addresses[v][:1], URLs: urls[v : v+1]})
 	}
 	return g
 }
@@ -21,8 +21,6 @@ func (g *Greeting) with(change func(*Greeting)) *Greeting {
 }
 
 func serves(g *Greeting) { g.Serves = true }
-
-func static(g *Greeting) { g.Static = true }
 
 // replies returns the replies of the second and third server. A nil greeting means no answer.
 func replies(greetings ...*Greeting) (all []Reply) {
@@ -42,7 +40,6 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 		{server(0, ""), server(1, ""), nil, Wait, "all 3 members must meet to found the quorum, but c:1 does not answer"},
 		{server(0, ""), server(1, "").with(typo), server(2, ""), Wait, "b lists a:1,b:1,x:1 in --members"},
 		{server(0, ""), server(2, ""), server(2, ""), Wait, "answers at b:1, but identifies itself as c:1"},
-		{server(0, ""), server(1, "").with(static), server(2, ""), Wait, "b still runs with --initial-cluster"},
 		{server(0, ""), server(1, "q", 0, 1, 2), server(2, ""), Wait, "run `hquorum member survive` on b"},
 		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait, "2 separate quorums (b; c)"},
 		{server(0, ""), server(1, "").with(func(g *Greeting) { g.Former = true }), server(2, ""), Wait, "b had data"},

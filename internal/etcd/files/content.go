@@ -76,7 +76,7 @@ func Describe(members []*membership.Member) []bootstrap.Member {
 	all := make([]bootstrap.Member, len(members))
 	for i, m := range members {
 		all[i] = bootstrap.Member{
-			ID: m.ID.String(), Name: m.Name, URLs: m.PeerURLs, Learner: m.IsLearner, Started: len(m.ClientURLs) > 0,
+			ID: m.ID.String(), Name: m.Name, URLs: m.PeerURLs, Learner: m.IsLearner,
 		}
 	}
 	return all

@@ -48,8 +48,7 @@ type Server struct {
 	http    *http.Server
 	serving sync.WaitGroup
 
-	etcd      atomic.Pointer[Etcd] // nil while etcd is not running
-	keyNeeded atomic.Bool          // see bootstrap.KeyNeeded
+	etcd atomic.Pointer[Etcd] // nil while etcd is not running
 
 	mu         sync.Mutex
 	callers    map[string]time.Time // by peer URL: when an etcd of another quorum last called this server
@@ -93,9 +92,8 @@ func (s *Server) Relay() net.Listener {
 	return relay.Listener{Listener: s.port.Relay, Members: s.members}
 }
 
-// Tighten stops admitting what no member needs any more, going by a round of greetings.
-func (s *Server) Tighten(self *bootstrap.Greeting, others []bootstrap.Reply) {
-	s.keyNeeded.Store(bootstrap.KeyNeeded(self, others))
+// Tighten closes the connections without TLS as soon as the member no longer accepts them.
+func (s *Server) Tighten() {
 	if !s.takesPlain() {
 		s.closePlain()
 	}

@@ -31,7 +31,7 @@ func (s *Server) relayMembers() (*relay.Members, error) {
 	}
 	return &relay.Members{
 		Certificate: func() (*tls.Certificate, error) { return config.GetCertificate(nil) },
-		Authorities: config.ClientCAs, KeyNeeded: s.keyNeeded.Load,
+		Authorities: config.ClientCAs,
 	}, nil
 }
 

@@ -11,12 +11,8 @@ import (
 // card is the note that a server posts about itself.
 type card struct {
 	Name, Address string
-	// Testifies is always true. Without it, 1.7.0 would not compare its tree with this server's.
-	Testifies bool
 	// Began is when the server started.
 	Began time.Time
-	// Version is empty up to release 1.7.0.
-	Version string
 }
 
 // readCards reads the notes of the live servers, and returns their IDs. A server that has restarted has two notes for

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"slices"
@@ -86,7 +87,7 @@ type Census struct {
 // report is a server's answer to the poll.
 type report struct {
 	membership.Member
-	Causes    *membership.Causes   `json:"causes"` // nil from release 1.7.0
+	Causes    membership.Causes    `json:"causes"`
 	Clock     time.Time            `json:"clock,omitzero"`
 	Delays    *memberstatus.Delays `json:"delays,omitempty"`
 	Unreached []string             `json:"unreached,omitempty"`
@@ -94,11 +95,7 @@ type report struct {
 
 // judged returns r as evidence.
 func (r *report) judged(age time.Duration, missed bool) *memberstatus.Report {
-	causes := r.Causes
-	if causes == nil {
-		causes = new(r.CausesInText())
-	}
-	return &memberstatus.Report{Causes: *causes, Release: r.Version, Age: age, Missed: missed}
+	return &memberstatus.Report{Causes: r.Causes, Release: r.Version, Age: age, Missed: missed}
 }
 
 // ahead returns how far the clock is at least ahead, given that it was read between two local times.
@@ -146,7 +143,7 @@ func (c *Census) count(ctx context.Context) {
 	// A server that starts deletes the notes of those that have no lease at that moment.
 	c.posted = c.posted && (c.o.Server.Notes().Posted(topic) || c.o.Server.Health() != nil)
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
-		note, _ := json.Marshal(card{c.o.Name, c.o.Address, true, c.began, version.Number}) // cannot fail
+		note, _ := json.Marshal(card{c.o.Name, c.o.Address, c.began}) // cannot fail
 		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
 	}
 	live, began := c.readCards(c.o.Server.Notes().Peers(topic)), time.Now()
@@ -312,7 +309,8 @@ func (c *Census) view(polled member.PeerState, own membership.Member, now time.T
 	case condition.Has(membership.Stale):
 		m.Problem = "does not report that it serves clients"
 	case condition.Has(membership.TooOld):
-		m.Problem = refusal(last.Version)
+		m.Problem = fmt.Sprintf("runs %s, which cannot run beside %s (upgrade all members to %s first, or stop all members)",
+			last.Version, version.Number, version.Oldest)
 	}
 	switch {
 	case c.poller.Quorum == nil: // the server that writes for all says so itself

@@ -9,5 +9,5 @@
 // A Census is safe for concurrent use.
 //
 // In each round a member also has the others confirm its tree. It counts as up only if they do, and stops serving
-// while they contradict it. Before it loads the tree, it asks TooOld whether their releases may run beside it.
+// while they contradict it.
 package peerstatus

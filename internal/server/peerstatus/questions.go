@@ -70,7 +70,7 @@ func (c *Census) serve(ctx context.Context) {
 	mux := http.NewServeMux()
 	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
 		own := c.own()
-		return report{own, &own.Condition.Causes, time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
+		return report{own, own.Condition.Causes, time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
 	}))
 	mux.HandleFunc(treePath, c.testify)
 	mux.HandleFunc(absencesPath, c.serveAbsences)

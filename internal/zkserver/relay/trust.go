@@ -13,7 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
-// certifiedName is the server name in the hello of a server that has a member's certificate.
+// certifiedName is the server name in the hello of a server that has a member's certificate. Release 1.8.0
+// reads it.
 const certifiedName = "member.hquorum"
 
 var (
@@ -26,9 +27,6 @@ var (
 type Members struct {
 	Certificate func() (*tls.Certificate, error)
 	Authorities *x509.CertPool
-	// KeyNeeded reports whether a member runs now that can only present the key in the store, as 1.7.0 does with
-	// --initial-cluster.
-	KeyNeeded func() bool
 }
 
 // Listener is a listener whose callers must be Members.
@@ -58,14 +56,11 @@ func (t Trust) config(protocol string) (*tls.Config, error) {
 	if secret == nil {
 		return nil, errNoSecret
 	}
-	p := &proof{members: t.Members, key: ed25519.NewKeyFromSeed(secret[:]), byKey: t.Members == nil}
+	p := &proof{members: t.Members, key: ed25519.NewKeyFromSeed(secret[:])}
 	config := &tls.Config{
-		MinVersion: tls.VersionTLS13,
-		NextProtos: []string{protocol},
-		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			p.byKey = p.byKey || hello.ServerName != certifiedName
-			return p.present()
-		},
+		MinVersion:                  tls.VersionTLS13,
+		NextProtos:                  []string{protocol},
+		GetCertificate:              func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.present() },
 		GetClientCertificate:        func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return p.present() },
 		ClientAuth:                  tls.RequireAnyClientCert,
 		InsecureSkipVerify:          true, //nolint:gosec // VerifyConnection checks the certificate
@@ -83,11 +78,10 @@ func (t Trust) config(protocol string) (*tls.Config, error) {
 type proof struct {
 	members *Members
 	key     ed25519.PrivateKey
-	byKey   bool // one of the two sides has nothing but the key
 }
 
 func (p *proof) present() (*tls.Certificate, error) {
-	if !p.byKey {
+	if p.members != nil {
 		return p.members.Certificate()
 	}
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, p.key.Public(), p.key)
@@ -97,7 +91,7 @@ func (p *proof) present() (*tls.Certificate, error) {
 func (p *proof) verify(state tls.ConnectionState) error {
 	leaf := state.PeerCertificates[0]
 	if p.key.Public().(ed25519.PublicKey).Equal(leaf.PublicKey) {
-		if p.byKey = true; p.members != nil && !p.members.KeyNeeded() {
+		if p.members != nil {
 			return errKeyRetired
 		}
 		return nil

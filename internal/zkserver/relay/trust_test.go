@@ -15,7 +15,7 @@ func withKey(key byte) Trust {
 	return Trust{Secret: func() *record.Secret { return &record.Secret{key} }}
 }
 
-func withSecret(t *testing.T, shared string, keyNeeded bool) Trust {
+func withSecret(t *testing.T, shared string) Trust {
 	t.Helper()
 	files, err := peers.Secrets{[]byte(shared)}.Certify("zk1")
 	if err != nil {
@@ -23,7 +23,7 @@ func withSecret(t *testing.T, shared string, keyNeeded bool) Trust {
 	}
 	trust := withKey(7)
 	trust.Members = &Members{
-		Authorities: x509.NewCertPool(), KeyNeeded: func() bool { return keyNeeded },
+		Authorities: x509.NewCertPool(),
 		Certificate: func() (*tls.Certificate, error) {
 			pair, err := tls.X509KeyPair(files.Chain, files.Key)
 			return &pair, err
@@ -64,17 +64,14 @@ func meet(t *testing.T, client, server Trust) error {
 }
 
 func TestWhoTrustsWhom(t *testing.T) {
-	member, upgrading := withSecret(t, "new", false), withSecret(t, "new", true)
+	member := withSecret(t, "new")
 	for name, c := range map[string]struct {
 		a, b Trust
 		want bool
 	}{
 		"two members":                       {member, member, true},
-		"two members during an upgrade":     {member, upgrading, true},
-		"a member and the old secret":       {member, withSecret(t, "old", true), false},
+		"a member and the old secret":       {member, withSecret(t, "old"), false},
 		"a member and the key":              {member, withKey(7), false},
-		"the key during an upgrade":         {upgrading, withKey(7), true},
-		"another key during an upgrade":     {upgrading, withKey(8), false},
 		"two servers on an external etcd":   {withKey(7), withKey(7), true},
 		"servers of two different prefixes": {withKey(7), withKey(8), false},
 	} {

@@ -40,8 +40,7 @@ func (m *Manager) startDismantling(end tree.Request, done func(commit.Outcome)) 
 }
 
 // dismantle carries out a CloseSession that is too large for one record. It marks the session as ending, deletes its
-// znodes in steps, and removes it. Only the first step can fail: after that, dismantle persists until Close. It does so
-// even if the session moves, which a writer of release 1.7.0 allows.
+// znodes in steps, and removes it. Only the first step can fail: after that, dismantle persists until Close.
 func (m *Manager) dismantle(end tree.Request) commit.Outcome {
 	for most, begun := maxStep, false; ; {
 		var rec *record.Session

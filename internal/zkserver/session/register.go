@@ -1,7 +1,6 @@
 package session
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -35,9 +34,6 @@ type announcement struct {
 func (a announcement) String() string {
 	return fmt.Sprintf("%s %x %v %d", a.writer, int64(a.lease), a.ttl, a.number)
 }
-
-// Unnumbered reports whether the value of a server's key lacks the number that releases from 1.4.0 on write.
-func Unnumbered(value []byte) bool { return len(bytes.Fields(value)) < 4 }
 
 // parseAnnouncement is the inverse of String. Fields that it cannot parse stay zero.
 func parseAnnouncement(value string) (a announcement) {

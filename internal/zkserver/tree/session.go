@@ -42,23 +42,11 @@ func (p *plan) moveSession(m MoveSession) error {
 	moved := *s
 	moved.Server, moved.Timeout = m.Shim, m.Timeout
 	moved.Epoch++
-	if moved.Ending() {
-		p.markEnding(m.ID, moved)
-		return nil
-	}
 	p.setSession(m.ID, &moved)
-	p.renewArrivals(m.ID, &moved)
-	return nil
-}
-
-// markEnding stores s as a session that is ending. It spoils half of the password, so that servers of release 1.7.0
-// refuse the client, too. The other half keeps strangers out.
-func (p *plan) markEnding(id znode.SessionID, s record.Session) {
-	s.Timeout = record.EndingTimeout
-	for i := range len(s.Password) / 2 {
-		s.Password[i] ^= 0xff
+	if !moved.Ending() {
+		p.renewArrivals(m.ID, &moved)
 	}
-	p.setSession(id, &s)
+	return nil
 }
 
 func (p *plan) closeSession(c CloseSession) error {
@@ -84,9 +72,6 @@ func (p *plan) deleteEphemerals(d DeleteEphemerals) error {
 	paths := p.Ephemerals(d.End.ID)
 	for _, path := range paths[:min(d.Most, len(paths))] {
 		p.remove(path, p.Node(path), p.Node(path.Parent()))
-	}
-	if s := p.Batch.Session(d.End.ID); !s.Ending() { // a server of release 1.7.0 does not ask for that first
-		p.markEnding(d.End.ID, *s)
 	}
 	return nil
 }

@@ -141,20 +141,3 @@ func TestZooKeeperTellsNoCauses(t *testing.T) {
 		visit(t, zookeeper.Addr(), name, acl, map[*pager]string{p: "cause unknown"})
 	}
 }
-
-// TestCausesDuringAnUpgrade has one server of release 1.7.0, which writes, and one of this checkout.
-func TestCausesDuringAnUpgrade(t *testing.T) {
-	suite.In(t, suite.Upgrade)
-	released, err := peer.ReleasedHquorum(t.Context(), "ee1fdfc7", nil)
-	check(t, err)
-	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
-	check(t, err)
-	peer.Own(t, etcd)
-	endpoints := []string{etcd.Endpoint()}
-	old := peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: endpoints, Binary: released})[0].Addr()
-	(&site{T: t, client: connect(t, old)}).create("/hbase", "/hbase/rs")
-	current := peer.Serve(t, 1, peer.HquorumOptions{EtcdEndpoints: endpoints})[0].Addr()
-	visit(t, old, "127.0.0.1:1", zk.WorldACL(zk.PermAll), map[*pager]string{
-		newPager(t, old): "cause unknown", newPager(t, current): "exited",
-	})
-}

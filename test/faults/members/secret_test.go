@@ -14,18 +14,18 @@ import (
 // the secret's file after it.
 func TestDoctorFollowsSwitchToSecret(t *testing.T) {
 	suite.In(t, suite.Faults)
-	old, current := peer.Release(t, peer.LastRelease), peer.Current(t)
+	old, current := peer.Release(t, peer.LastStatic), peer.Current(t)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Binary: old, Static: true, Admin: true})
 	check(t, peer.SwitchToSecret(t.Context(), members, func() (err error) {
 		check(t, os.Chmod(members[2].Option("--secret-file"), 0o644))
-		for i, m := range members {
+		for _, m := range members {
 			m.Replace(current)
-			if err = errors.Join(err, m.Terminate(20*time.Second), m.Restart()); i == 0 {
-				shows(t, members[0], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")
-				shows(t, members[1], `peer port is open, without TLS, on n0, n1, n2`, 2, "doctor")
-			}
+			err = errors.Join(err, m.Terminate(20*time.Second))
 		}
-		return err
+		check(t, errors.Join(err, members[0].Launch(), members[1].Launch()))
+		shows(t, members[0], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
+		shows(t, members[1], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
+		return members[2].Restart()
 	}))
 	shows(t, members[0], `On n2, everybody can read the secret`, 2, "doctor")
 }

@@ -21,8 +21,7 @@ import (
 // long before another timeout has passed.
 func TestCrowdedSessionEndsWhole(t *testing.T) {
 	suite.In(t, suite.Faults)
-	const withoutEnding = "ee1fdfc7" // release 1.7.0
-	old, err := peer.ReleasedHquorum(t.Context(), withoutEnding, nil)
+	old, err := peer.ReleasedHquorum(t.Context(), peer.LastRelease, nil)
 	peer.Need(t, err)
 	setups := map[string]func(*testing.T) []*peer.Hquorum{
 		"members": func(t *testing.T) []*peer.Hquorum { return peer.Serve(t, 3, peer.HquorumOptions{}) },
@@ -32,7 +31,7 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 			peer.Own(t, etcd[0])
 			return peer.Serve(t, 3, peer.HquorumOptions{EtcdEndpoints: []string{etcd[0].Endpoint()}})
 		},
-		"beside two members of 1.7.0": func(t *testing.T) []*peer.Hquorum {
+		"beside two members of the last release": func(t *testing.T) []*peer.Hquorum {
 			return peer.Serve(t, 3, peer.HquorumOptions{Each: func(i int, own *peer.HquorumOptions) {
 				if i > 0 {
 					own.Binary = old

@@ -13,8 +13,10 @@ import (
 const (
 	// FirstBuild is the only one that stores format 1.
 	FirstBuild = "70f9f03"
-	// LastRelease is 1.7.0, from which a rolling upgrade starts.
-	LastRelease = "ee1fdfc7"
+	// LastStatic is 1.7.0, the last release whose members could be formed with --initial-cluster.
+	LastStatic = "ee1fdfc7"
+	// LastRelease is 1.8.0, from which a rolling upgrade starts.
+	LastRelease = "539f6eaa"
 )
 
 // ReleasedHquorum returns the binary of an earlier commit. The first call builds it, which takes a

@@ -21,19 +21,7 @@ type change struct {
 	old, new string
 }
 
-var breaks = []change{
-	{what: "running hquorum procedures", changelog: "That includes `procedures` from HBase 2.6 on."},
-	{what: "hquorum (serve|join) --alone|key alone|variable HQUORUM_ALONE", changelog: "Remove `--alone`"},
-	{what: "hquorum member (add|promote)", changelog: "`member add` and `member promote` are gone."},
-	{
-		what:      "key (initial-cluster|discovery).*|variable HQUORUM_INITIAL_CLUSTER_(STATE|TOKEN)",
-		changelog: "`--members` is the one way to form a quorum",
-	},
-	{
-		what: "dashboard/example_test.go", changelog: "Set `NoChecks` to prevent that.",
-		old: "lookout.Options{Quorum:", new: "lookout.Options{NoChecks: true, Quorum:",
-	},
-}
+var breaks = []change{}
 
 func (c change) covers(what string) bool {
 	return regexp.MustCompile("^(?:" + c.what + ")$").MatchString(what)

@@ -20,8 +20,8 @@ import (
 
 // The last release.
 const (
-	version = "1.7.0"
-	commit  = "ee1fdfc"
+	version = "1.8.0"
+	commit  = "539f6eaa"
 )
 
 const (

@@ -27,10 +27,9 @@ const (
 
 // The settings of the recorded quorums of three. Their data names these ports, which are below those of porttest.
 const (
-	Members        = "n0=127.0.0.1:17380,n1=127.0.0.1:17381,n2=127.0.0.1:17382"
-	Secret         = "cCp6U1lSroz1/2d/N6c8RLce+8d7TpGX8mILtAg2Ir0=\n" // it protects nothing
-	InitialCluster = "n0=http://127.0.0.1:17380,n1=http://127.0.0.1:17381,n2=http://127.0.0.1:17382"
-	Etcd           = "127.0.0.1:17379"
+	Members = "n0=127.0.0.1:17380,n1=127.0.0.1:17381,n2=127.0.0.1:17382"
+	Secret  = "cCp6U1lSroz1/2d/N6c8RLce+8d7TpGX8mILtAg2Ir0=\n" // it protects nothing
+	Etcd    = "127.0.0.1:17379"
 )
 
 // Expected describes the contents of a recorded quorum.

@@ -66,32 +66,27 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// TestSkippedRelease upgrades servers of 1.6.0 one at a time. This build must not serve until the last of them has
-// stopped, and must name one that returns.
-func TestSkippedRelease(t *testing.T) {
+// TestSkippedReleaseIsNamed stops all servers of 1.7.0 to upgrade them. If one of them returns without the upgrade, the
+// others must name it, and go on.
+func TestSkippedReleaseIsNamed(t *testing.T) {
 	suite.In(t, suite.Upgrade)
-	const refusal = "runs 1.6.0, which cannot run beside"
 	current := peer.Current(t)
-	onBothSetups(t, "a251294", func(t *testing.T, servers []*peer.Hquorum) {
+	onBothSetups(t, peer.LastStatic, func(t *testing.T, servers []*peer.Hquorum) {
 		old, counters := servers[0].Binary(), startCounters(t, servers)
-		awaitQuorum(t, old, servers[0], "3 of 3")
-		for _, s := range servers[:2] {
-			launchAs(t, s, current)
-			peer.Logged(t, s, refusal)
-			awaitQuorum(t, current, s, "upgrade all members to 1.7.0 first, or stop all members")
-			counters.Await(100)
+		for _, s := range servers {
+			s.Replace(current)
+			peer.Need(t, s.Terminate(time.Minute))
 		}
-		if servers[0].Serves() || servers[1].Serves() {
-			t.Error("this build serves beside 1.6.0; want it to wait")
+		for _, s := range servers {
+			peer.Need(t, s.Launch())
 		}
-		launchAs(t, servers[2], current)
 		for _, s := range servers {
 			awaitQuorum(t, current, s, "3 of 3")
 		}
 		stopCounters(t, counters, servers[0])
 
 		launchAs(t, servers[2], old)
-		awaitQuorum(t, current, servers[0], refusal)
+		awaitQuorum(t, current, servers[0], "runs 1.7.0, which cannot run beside")
 		if !servers[0].Serves() {
 			t.Error("a server has stopped serving; want an old server not to stop the quorum")
 		}

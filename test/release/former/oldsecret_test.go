@@ -129,7 +129,6 @@ func (c *credentials) ways(t *testing.T, address string) (open []string) {
 	key := func() *record.Secret { return &c.key }
 	members := &relay.Members{
 		Certificate: func() (*tls.Certificate, error) { return &c.certificate, nil },
-		KeyNeeded:   func() bool { return false },
 	}
 	for name, trust := range map[string]relay.Trust{"key": {Secret: key},
 		"certificate": {Secret: key, Members: members}} {

@@ -3,10 +3,7 @@ package former_test
 import (
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,25 +25,16 @@ func TestFormerThree(t *testing.T) {
 	external := serverOptions(t)
 	external.EtcdEndpoints = []string{former.Etcd}
 
-	t.Run("members", func(t *testing.T) { openThree(t, "release-1.7.0-members", members) })
-	t.Run("static as members", func(t *testing.T) { openThree(t, "release-1.7.0-static", followRefusal(t)) })
-	t.Run("etcd", func(t *testing.T) { openThree(t, "release-1.7.0-etcd", external) })
-}
-
-// followRefusal starts a server with the configuration of the static members, and does what the error says.
-func followRefusal(t *testing.T) peer.HquorumOptions {
-	t.Helper()
-	binary, dir := peer.Current(t), t.TempDir()
-	config, secret := filepath.Join(dir, "hquorum.yaml"), filepath.Join(dir, "secret")
-	peer.Need(t, os.WriteFile(config, []byte("initial-cluster: "+former.InitialCluster), 0o600))
-	said, err := exec.Command(binary, "serve", "--config", config, "--name", "n0", "--data-dir", dir).CombinedOutput()
-	if err == nil || !strings.Contains(string(said), "`hquorum secret FILE`") {
-		t.Fatalf("the old configuration: got %v, %s; want a refusal that says how to make the secret", err, said)
+	for _, release := range []string{"release-1.7.0", "release-1.8.0"} {
+		t.Run(release, func(t *testing.T) {
+			if release != "release-1.8.0" {
+				suite.In(t, suite.Upgrade)
+			}
+			t.Run("members", func(t *testing.T) { openThree(t, release+"-members", members) })
+			t.Run("etcd", func(t *testing.T) { openThree(t, release+"-etcd", external) })
+		})
 	}
-	peer.Need(t, exec.Command(binary, "secret", secret).Run())
-	lines := strings.Join(regexp.MustCompile(`(?m)^  [a-z-]+: .*$`).FindAllString(string(said), -1), "\n")
-	peer.Need(t, os.WriteFile(config, []byte(strings.ReplaceAll(lines, "FILE", secret)), 0o600))
-	return serverOptions(t, "--config", config)
+	t.Run("static as members", func(t *testing.T) { openThree(t, "release-1.7.0-static", members) })
 }
 
 // reserveRecordedPorts waits until no other run of the test uses the ports that the recorded data names.

@@ -46,7 +46,7 @@ func TestUpgradeUnderHBase(t *testing.T) {
 		t.Log(m.run("/tmp/" + name + "/hquorum serve --config /etc/hquorum/hquorum.yaml --check"))
 	}
 	roll(t, members, newPackage, version.Number)
-	roll(t, members, "--allow-downgrades "+oldPackage, "1.7.0")
+	roll(t, members, "--allow-downgrades "+oldPackage, version.Oldest)
 
 	load, err := client.StopLoad(ctx)
 	must(err)
