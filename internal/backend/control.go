@@ -18,15 +18,15 @@ import (
 // socket is the name of the socket in its directory.
 const socket = "MEMBERS"
 
-// ControlServer serves the socket of one directory.
-type ControlServer struct {
+// controlServer serves the socket of one directory.
+type controlServer struct {
 	*http.ServeMux
 	server  *http.Server
 	running sync.WaitGroup
 }
 
-// ServeControl serves the socket in dir until Close is called.
-func ServeControl(dir string, routes *http.ServeMux) (*ControlServer, error) {
+// serveControl serves the socket in dir until Close is called.
+func serveControl(dir string, routes *http.ServeMux) (*controlServer, error) {
 	path := filepath.Join(dir, socket)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -45,7 +45,7 @@ func ServeControl(dir string, routes *http.ServeMux) (*ControlServer, error) {
 		defer done()
 		return nil, errors.Join(err, listener.Close())
 	}
-	d := &ControlServer{ServeMux: routes}
+	d := &controlServer{ServeMux: routes}
 	d.server = &http.Server{Handler: routes, ReadHeaderTimeout: 20 * time.Second}
 	d.running.Go(func() {
 		defer done() // closing the listener deletes the socket by that name
@@ -76,13 +76,13 @@ func socketName(dir string) (name string, done func(), err error) {
 }
 
 // Close closes the socket and its connections.
-func (d *ControlServer) Close() {
+func (d *controlServer) Close() {
 	_ = d.server.Close()
 	d.running.Wait()
 }
 
-// DialControl connects to the socket in dir.
-func DialControl(ctx context.Context, dir string) (net.Conn, error) {
+// dialControl connects to the socket in dir.
+func dialControl(ctx context.Context, dir string) (net.Conn, error) {
 	name, done, err := socketName(dir)
 	if err != nil {
 		return nil, err

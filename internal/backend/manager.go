@@ -25,7 +25,7 @@ type Manager struct {
 // Manage returns the Manager for the server that has the data directory dir open.
 // Nothing is sent before its methods are called.
 func Manage(dir string) *Manager {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return DialControl(ctx, dir) }
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return dialControl(ctx, dir) }
 	return &Manager{http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, dir}
 }
 

@@ -33,7 +33,7 @@ func newLog(out io.Writer, o config.Options) zerolog.Logger {
 func startLog(cmd *cobra.Command, o config.Options) (log zerolog.Logger, flush func()) {
 	var notice bytes.Buffer
 	notices := newLog(&notice, o)
-	out := NewLogBuffer(os.Stderr, func(lost int64) []byte {
+	out := newLogBuffer(os.Stderr, func(lost int64) []byte {
 		notice.Reset()
 		notices.WithLevel(max(notices.GetLevel(), zerolog.WarnLevel)).Int64("lines", lost).
 			Msg("lines are missing here, because the log could not be written")
@@ -60,11 +60,11 @@ func grpcLog(out io.Writer) grpclog.LoggerV2 {
 }
 
 // flushed waits until each line is written, but only while the output works. It suits a process's last words.
-type flushed struct{ out *LogBuffer }
+type flushed struct{ out *logBuffer }
 
 // unblocked returns a writer that gives up waiting for out when that hangs, and ignores its errors.
 func unblocked(out io.Writer) io.Writer {
-	return flushed{NewLogBuffer(out, func(int64) []byte { return nil })}
+	return flushed{newLogBuffer(out, func(int64) []byte { return nil })}
 }
 
 // Write implements io.Writer.

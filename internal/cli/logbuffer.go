@@ -23,28 +23,28 @@ const (
 	farewell = 10 * time.Second
 )
 
-// LogBuffer is an io.Writer for lines, which never blocks and never fails.
-type LogBuffer struct {
+// logBuffer is an io.Writer for lines, which never blocks and never fails.
+type logBuffer struct {
 	out    io.Writer
 	notice func(lost int64) []byte
 
 	mu      sync.Mutex
 	lines   [][]byte
 	size    int           // of lines, in bytes
-	lost    int64         // lines, since NewLogBuffer
+	lost    int64         // lines, since newLogBuffer
 	began   time.Time     // when the current write began
 	drained chan struct{} // closed when drain ends; nil unless it runs
 
 	noticed int64 // how many of the lost lines the output knows about; only drain uses it
 }
 
-// NewLogBuffer returns a LogBuffer that writes to out. notice returns the line that reports a number of lost lines.
-func NewLogBuffer(out io.Writer, notice func(lost int64) []byte) *LogBuffer {
-	return &LogBuffer{out: out, notice: notice}
+// newLogBuffer returns a logBuffer that writes to out. notice returns the line that reports a number of lost lines.
+func newLogBuffer(out io.Writer, notice func(lost int64) []byte) *logBuffer {
+	return &logBuffer{out: out, notice: notice}
 }
 
 // Write queues a line.
-func (w *LogBuffer) Write(line []byte) (int, error) {
+func (w *logBuffer) Write(line []byte) (int, error) {
 	line = bytes.Clone(line)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,7 +61,7 @@ func (w *LogBuffer) Write(line []byte) (int, error) {
 }
 
 // Lost returns how many lines were dropped or refused.
-func (w *LogBuffer) Lost() int64 {
+func (w *logBuffer) Lost() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lost
@@ -69,7 +69,7 @@ func (w *LogBuffer) Lost() int64 {
 
 // Flush waits until no line is left. It gives up when the output has hung for 3 s, which it may have done before the
 // call, and in any case after 10 s.
-func (w *LogBuffer) Flush() {
+func (w *logBuffer) Flush() {
 	for deadline := time.Now().Add(farewell); ; {
 		w.mu.Lock()
 		drained, patience := w.drained, min(stall-time.Since(w.began), time.Until(deadline))
@@ -85,7 +85,7 @@ func (w *LogBuffer) Flush() {
 }
 
 // takeOldest removes the first line and returns it. The caller holds w.mu.
-func (w *LogBuffer) takeOldest() []byte {
+func (w *logBuffer) takeOldest() []byte {
 	line := w.lines[0]
 	w.lines[0] = nil
 	w.lines, w.size = w.lines[1:], w.size-len(line)
@@ -93,7 +93,7 @@ func (w *LogBuffer) takeOldest() []byte {
 }
 
 // drain writes lines until none is left.
-func (w *LogBuffer) drain() {
+func (w *logBuffer) drain() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for len(w.lines) > 0 {
@@ -111,7 +111,7 @@ func (w *LogBuffer) drain() {
 }
 
 // write writes a line, after a notice if the output does not know about all the lines that were lost before it.
-func (w *LogBuffer) write(line []byte, lost int64) error {
+func (w *logBuffer) write(line []byte, lost int64) error {
 	if lost > w.noticed {
 		if _, err := w.out.Write(w.notice(lost - w.noticed)); err != nil {
 			return err

@@ -24,13 +24,13 @@ func (o *hangingOutput) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func startLogBuffer(before func() error) (*LogBuffer, *hangingOutput) {
+func startLogBuffer(before func() error) (*logBuffer, *hangingOutput) {
 	out := &hangingOutput{before: before}
-	return NewLogBuffer(out, func(lost int64) []byte { return fmt.Appendf(nil, "%d lost", lost) }), out
+	return newLogBuffer(out, func(lost int64) []byte { return fmt.Appendf(nil, "%d lost", lost) }), out
 }
 
 // numbers writes the numbers below n as lines of the given width, and returns them.
-func numbers(w *LogBuffer, n, width int) (all []string) {
+func numbers(w *logBuffer, n, width int) (all []string) {
 	for i := range n {
 		fmt.Fprintf(w, "%*d", width, i) // it reuses its buffer, as zerolog does
 		synctest.Wait()

@@ -10,7 +10,7 @@ import (
 )
 
 // startAlone starts an etcd that has no port.
-func startAlone(ctx context.Context, c Config, checker *IntegrityChecker) (*embedded.Server, error) {
+func startAlone(ctx context.Context, c Config, checker *integrityChecker) (*embedded.Server, error) {
 	if _, err := c.Dir.Prepare(); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type Config struct {
 	Log          zerolog.Logger
 }
 
-func (c Config) etcdConfig(cluster *embedded.Cluster, checker *IntegrityChecker) embedded.Config {
+func (c Config) etcdConfig(cluster *embedded.Cluster, checker *integrityChecker) embedded.Config {
 	config := embedded.Config{
 		Dir: c.Dir.Etcd(), Quota: c.Quota, MaxBuffer: c.MaxBuffer, UnsafeNoSync: c.UnsafeNoSync, Journal: c.Journal,
 		Cluster: cluster, Log: c.Log,

@@ -24,7 +24,7 @@ func (m *member) awaitStep(ctx context.Context) (bootstrap.Step, error) {
 			case bootstrap.Found, bootstrap.Join:
 				return step, nil
 			case bootstrap.Ask:
-				step.Reason = AskToJoin(ctx, m.peers, m.Greeting(), step.From)
+				step.Reason = askToJoin(ctx, m.peers, m.Greeting(), step.From)
 			case bootstrap.Wait:
 			}
 		}

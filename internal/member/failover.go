@@ -35,8 +35,8 @@ const (
 	failoverMemory = 10 * time.Second
 )
 
-// Failover starts an election as soon as the leader's process has died.
-type Failover struct {
+// failover starts an election as soon as the leader's process has died.
+type failover struct {
 	server *embedded.Server
 	peers  *transport.Client
 	// crashed is told when the leader's port refuses connections, and reports whether that is news.
@@ -47,15 +47,15 @@ type Failover struct {
 	died, elected time.Time // when a leader was last found dead, and when its successor was elected
 }
 
-// NewFailover returns the Failover of a member. crashed must not wait for a disk.
-func NewFailover(s *embedded.Server, peers *transport.Client, crashed func(bootstrap.Member) bool,
-	log zerolog.Logger) *Failover {
-	return &Failover{server: s, peers: peers, crashed: crashed, log: log}
+// newFailover returns the failover of a member. crashed must not wait for a disk.
+func newFailover(s *embedded.Server, peers *transport.Client, crashed func(bootstrap.Member) bool,
+	log zerolog.Logger) *failover {
+	return &failover{server: s, peers: peers, crashed: crashed, log: log}
 }
 
 // LastFailover returns how long this member was without a leader after the last leader crashed. It returns 0 unless
 // the member noticed such a crash within the last few seconds.
-func (s *Failover) LastFailover() time.Duration {
+func (s *failover) LastFailover() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if time.Since(s.died) > failoverMemory {
@@ -64,7 +64,7 @@ func (s *Failover) LastFailover() time.Duration {
 	return max(s.elected.Sub(s.died), 0)
 }
 
-func (s *Failover) noteCrash(leader *bootstrap.Member) {
+func (s *failover) noteCrash(leader *bootstrap.Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.crashed(*leader) {
@@ -72,7 +72,7 @@ func (s *Failover) noteCrash(leader *bootstrap.Member) {
 	}
 }
 
-func (s *Failover) noteLeader() {
+func (s *failover) noteLeader() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.elected.Before(s.died) {
@@ -90,7 +90,7 @@ type testimony struct {
 }
 
 // Run monitors each leader in turn until ctx ends.
-func (s *Failover) Run(ctx context.Context) {
+func (s *failover) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed := s.server.LeaderChanged()
 		term, end := context.WithCancel(ctx)
@@ -110,7 +110,7 @@ func (s *Failover) Run(ctx context.Context) {
 
 // follow keeps a connection to the leader's peer port open. When the leader's process dies, the kernel closes the
 // connection and refuses the next one.
-func (s *Failover) follow(ctx context.Context, leader *bootstrap.Member) {
+func (s *failover) follow(ctx context.Context, leader *bootstrap.Member) {
 	for {
 		began := time.Now()
 		// A connection can land in the backlog of a dying process, so dial again after it ends.
@@ -143,7 +143,7 @@ func portRefuses(ctx context.Context, m *bootstrap.Member, hold bool) bool {
 
 // campaign starts an election if the leader's port refuses a majority of the voters. A member that a firewall has cut
 // off must not start one on its own: this election skips raft's pre-vote, and would depose a healthy leader.
-func (s *Failover) campaign(ctx context.Context, leader *bootstrap.Member) {
+func (s *failover) campaign(ctx context.Context, leader *bootstrap.Member) {
 	own := s.server.ID()
 	agreed := s.consult(ctx, leader)
 	slices.SortFunc(agreed, func(a, b testimony) int {
@@ -162,13 +162,13 @@ func (s *Failover) campaign(ctx context.Context, leader *bootstrap.Member) {
 		return
 	}
 	s.log.Warn().Msgf("the leader %s has crashed, so this member has started an election", leader.Name)
-	HurryElection(ctx, s.server) // the vote may split
+	hurryElection(ctx, s.server) // the vote may split
 	<-ctx.Done()                 // once is enough for one leader
 }
 
 // consult asks the voters whether the leader's port refuses them. It returns their testimonies as soon as a majority
 // confirms, and otherwise nil.
-func (s *Failover) consult(ctx context.Context, leader *bootstrap.Member) []testimony {
+func (s *failover) consult(ctx context.Context, leader *bootstrap.Member) []testimony {
 	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -190,7 +190,7 @@ func (s *Failover) consult(ctx context.Context, leader *bootstrap.Member) []test
 	return nil
 }
 
-func (s *Failover) ask(ctx context.Context, witness bootstrap.Member, leader string) (t testimony) {
+func (s *failover) ask(ctx context.Context, witness bootstrap.Member, leader string) (t testimony) {
 	switch witness.ID {
 	case leader:
 	case s.server.ID():
@@ -205,9 +205,9 @@ func (s *Failover) ask(ctx context.Context, witness bootstrap.Member, leader str
 	return t
 }
 
-// ServeWitness dials the port of the leader that another follower suspects. A member that already follows a different
+// serveWitness dials the port of the leader that another follower suspects. A member that already follows a different
 // leader does not confirm the suspicion.
-func ServeWitness(w http.ResponseWriter, r *http.Request, e *embedded.Server) {
+func serveWitness(w http.ResponseWriter, r *http.Request, e *embedded.Server) {
 	t, id := testify(e), r.FormValue("leader")
 	if leader := e.Member(id); leader != nil && (e.Leader() == id || e.Leader() == "") {
 		t.Refused = portRefuses(r.Context(), leader, false)

@@ -9,10 +9,10 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 )
 
-// HurryElection makes a member without a leader ask for votes sooner than raft's election timeout would. Call it on evidence
-// that an election can succeed now. Each attempt ends the one before, which may only be slow, so HurryElection makes just
+// hurryElection makes a member without a leader ask for votes sooner than raft's election timeout would. Call it on evidence
+// that an election can succeed now. Each attempt ends the one before, which may only be slow, so hurryElection makes just
 // three, and then leaves raft time for an undisturbed one. It returns after that, or as soon as there is a leader.
-func HurryElection(ctx context.Context, s *embedded.Server) {
+func hurryElection(ctx context.Context, s *embedded.Server) {
 	elected := s.LeaderChanged()
 	leaderless := func(d time.Duration) bool {
 		select {

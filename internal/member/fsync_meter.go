@@ -28,20 +28,20 @@ type DiskState struct {
 	Problem error         // nil unless the disk is slow, hangs or fails
 }
 
-// SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose FsyncMeter.Slowest is other.
+// SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose fsyncMeter.Slowest is other.
 func (d DiskState) SlowerThan(other time.Duration) bool {
 	return other > 0 && timeouts.Clearly*other <= max(d.Flush, timeouts.Slow)
 }
 
-// NewFsyncMeter returns a FsyncMeter for the disk of dir.
-func NewFsyncMeter(dir string) *FsyncMeter { return &FsyncMeter{dir: dir} }
+// newFsyncMeter returns a fsyncMeter for the disk of dir.
+func newFsyncMeter(dir string) *fsyncMeter { return &fsyncMeter{dir: dir} }
 
 // State returns the last measured state of the disk. It does no I/O.
-func (f *FsyncMeter) State() DiskState { return f.state(time.Now()) }
+func (f *fsyncMeter) State() DiskState { return f.state(time.Now()) }
 
-// FsyncMeter writes and flushes a probe file in a directory, and times the flushes. etcd's histogram would not show a
+// fsyncMeter writes and flushes a probe file in a directory, and times the flushes. etcd's histogram would not show a
 // flush that never returns.
-type FsyncMeter struct {
+type fsyncMeter struct {
 	dir    string
 	delays timeouts.Delays
 
@@ -54,7 +54,7 @@ type FsyncMeter struct {
 }
 
 // Run measures until ctx ends.
-func (f *FsyncMeter) Run(ctx context.Context) {
+func (f *fsyncMeter) Run(ctx context.Context) {
 	var file *os.File
 	defer func() { _ = file.Close() }() // its content does not matter
 	block := make([]byte, 4<<10)
@@ -75,13 +75,13 @@ func (f *FsyncMeter) Run(ctx context.Context) {
 	}
 }
 
-func (f *FsyncMeter) begin(now time.Time) {
+func (f *fsyncMeter) begin(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.began = now
 }
 
-func (f *FsyncMeter) end(now time.Time, err error) {
+func (f *fsyncMeter) end(now time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
@@ -91,7 +91,7 @@ func (f *FsyncMeter) end(now time.Time, err error) {
 	f.slow = len(f.took) == flushSamples && f.usual >= timeouts.Slow || f.slow && f.usual >= timeouts.Slow/2
 }
 
-func (f *FsyncMeter) state(now time.Time) DiskState {
+func (f *fsyncMeter) state(now time.Time) DiskState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	d := DiskState{Dir: f.dir, Flush: f.usual}
@@ -110,7 +110,7 @@ func (f *FsyncMeter) state(now time.Time) DiskState {
 
 // Slowest returns the longest recent flush, including the current one, or 0 if there is none or the disk fails. Unlike
 // the median it rises at once, so of several disks that slow down together, none looks faster than another.
-func (f *FsyncMeter) Slowest() time.Duration {
+func (f *fsyncMeter) Slowest() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	pending := f.pending(time.Now())
@@ -121,7 +121,7 @@ func (f *FsyncMeter) Slowest() time.Duration {
 }
 
 // pending returns for how long the current flush has been waiting, or 0.
-func (f *FsyncMeter) pending(now time.Time) time.Duration {
+func (f *fsyncMeter) pending(now time.Time) time.Duration {
 	if f.began.IsZero() {
 		return 0
 	}
@@ -129,7 +129,7 @@ func (f *FsyncMeter) pending(now time.Time) time.Duration {
 }
 
 // Latest returns the duration of the last flush, or of the current one if that is longer. It rises and falls at once.
-func (f *FsyncMeter) Latest() (took time.Duration) {
+func (f *fsyncMeter) Latest() (took time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.took) > 0 {
@@ -139,14 +139,14 @@ func (f *FsyncMeter) Latest() (took time.Duration) {
 }
 
 // Delays returns for how long the disk has been slow lately. A flush that is still waiting counts in full.
-func (f *FsyncMeter) Delays() time.Duration {
+func (f *fsyncMeter) Delays() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.delays.Total() + f.pending(time.Now())
 }
 
 // Watch logs when a disk problem begins and ends, until ctx ends.
-func (f *FsyncMeter) Watch(ctx context.Context, log zerolog.Logger) {
+func (f *fsyncMeter) Watch(ctx context.Context, log zerolog.Logger) {
 	var known bool
 	for timeouts.Sleep(ctx, flushInterval) == nil {
 		problem := f.State().Problem

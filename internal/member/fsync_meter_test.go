@@ -21,7 +21,7 @@ func TestFlushMeter(t *testing.T) {
 		{[]time.Duration{slow, slow, slow, fair, fair, fair}, 0, "the disk of /d is slow: a flush takes 200ms"},
 		{nil, 5 * time.Second, "the disk of /d hangs: a flush has been waiting for 5s"},
 	} {
-		f, now := &FsyncMeter{dir: "/d"}, time.Now()
+		f, now := &fsyncMeter{dir: "/d"}, time.Now()
 		for _, took := range test.flushes {
 			f.begin(now)
 			f.end(now.Add(took), nil)
@@ -40,15 +40,15 @@ func TestFlushMeter(t *testing.T) {
 func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
 	const fast, slow = time.Millisecond, 400 * time.Millisecond
 	for name, c := range map[string]struct {
-		other *FsyncMeter
+		other *fsyncMeter
 		want  bool
 	}{
-		"is fast":              {&FsyncMeter{took: []time.Duration{fast, fast}}, true},
-		"is a little faster":   {&FsyncMeter{took: []time.Duration{slow / 2}}, false},
-		"has just slowed down": {&FsyncMeter{took: []time.Duration{fast, fast, fast, fast, slow}}, false},
-		"hangs":                {&FsyncMeter{took: []time.Duration{fast}, began: time.Now().Add(-slow)}, false},
-		"fails":                {&FsyncMeter{took: []time.Duration{fast}, failed: syscall.ENOSPC}, false},
-		"is unknown":           {&FsyncMeter{}, false},
+		"is fast":              {&fsyncMeter{took: []time.Duration{fast, fast}}, true},
+		"is a little faster":   {&fsyncMeter{took: []time.Duration{slow / 2}}, false},
+		"has just slowed down": {&fsyncMeter{took: []time.Duration{fast, fast, fast, fast, slow}}, false},
+		"hangs":                {&fsyncMeter{took: []time.Duration{fast}, began: time.Now().Add(-slow)}, false},
+		"fails":                {&fsyncMeter{took: []time.Duration{fast}, failed: syscall.ENOSPC}, false},
+		"is unknown":           {&fsyncMeter{}, false},
 	} {
 		if got := (DiskState{Flush: slow}).SlowerThan(c.other.Slowest()); got != c.want {
 			t.Errorf("SlowerThan(a disk that %s) = %t; want %t", name, got, c.want)
@@ -59,7 +59,7 @@ func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
 // A disk that hangs in a member's first flush must not pass for a locked database.
 func TestFirstFlush(t *testing.T) {
 	for pending, known := range map[time.Duration]bool{-time.Hour: false, time.Minute: true} {
-		if got := (&FsyncMeter{began: time.Now().Add(-pending)}).Slowest(); (got >= time.Minute) != known || got < 0 {
+		if got := (&fsyncMeter{began: time.Now().Add(-pending)}).Slowest(); (got >= time.Minute) != known || got < 0 {
 			t.Errorf("Slowest() = %v after %v; want it to be known: %v", got, pending, known)
 		}
 	}

@@ -52,7 +52,7 @@ func (g *gate) hurry() {
 	first := g.hurrying.CompareAndSwap(false, true)
 	if first {
 		defer g.hurrying.Store(false)
-		HurryElection(context.Background(), g.etcd)
+		hurryElection(context.Background(), g.etcd)
 	}
 }
 

@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	// interval is how old a GenerationTracker's Past may be. While etcd replays its WAL, it looks every replayInterval.
+	// interval is how old a generationTracker's Past may be. While etcd replays its WAL, it looks every replayInterval.
 	interval, replayInterval = 100 * time.Millisecond, 5 * time.Millisecond
 	// resendInterval is the time between two proposals of a generation. Raft may drop one without a word.
 	resendInterval = time.Second
 )
 
-// GenerationTracker follows the past of a running etcd.
-type GenerationTracker struct {
+// generationTracker follows the past of a running etcd.
+type generationTracker struct {
 	server   *embedded.Server
 	data     datadir.Summary
 	past     atomic.Pointer[bootstrap.Past]
@@ -38,11 +38,11 @@ type GenerationTracker struct {
 	running  sync.WaitGroup
 }
 
-// TrackGenerations follows s until Stop is called. data describes the files from which s has started, and is nil if there were
+// trackGenerations follows s until Stop is called. data describes the files from which s has started, and is nil if there were
 // none.
-func TrackGenerations(s *embedded.Server, data *datadir.Summary) *GenerationTracker {
+func trackGenerations(s *embedded.Server, data *datadir.Summary) *generationTracker {
 	ctx, cancel := context.WithCancel(context.Background())
-	t := &GenerationTracker{server: s, data: datadir.Summary{Past: &bootstrap.Past{}}, cancel: cancel}
+	t := &generationTracker{server: s, data: datadir.Summary{Past: &bootstrap.Past{}}, cancel: cancel}
 	if data != nil {
 		t.data = *data
 	}
@@ -51,21 +51,21 @@ func TrackGenerations(s *embedded.Server, data *datadir.Summary) *GenerationTrac
 	return t
 }
 
-// Stop ends the GenerationTracker. Call it before etcd is closed.
-func (t *GenerationTracker) Stop() {
+// Stop ends the generationTracker. Call it before etcd is closed.
+func (t *generationTracker) Stop() {
 	t.cancel()
 	t.running.Wait()
 }
 
 // Past returns the member's past, or nil if its generations are damaged. replays means that the member has not yet
 // applied all that its WAL has committed, so that its past may still turn out to contradict another one.
-func (t *GenerationTracker) Past() (past *bootstrap.Past, replays bool) {
+func (t *generationTracker) Past() (past *bootstrap.Past, replays bool) {
 	replays = !t.replayed.Load()
 	return t.past.Load(), replays
 }
 
-// Locked returns for how long the database has kept the GenerationTracker waiting. The Past is at least that old.
-func (t *GenerationTracker) Locked() time.Duration {
+// Locked returns for how long the database has kept the generationTracker waiting. The Past is at least that old.
+func (t *generationTracker) Locked() time.Duration {
 	if asked := t.asked.Load(); asked != nil {
 		return time.Since(*asked)
 	}
@@ -73,7 +73,7 @@ func (t *GenerationTracker) Locked() time.Duration {
 }
 
 // follow leaves the Past from the files alone while etcd replays its WAL. It would seem to go back meanwhile.
-func (t *GenerationTracker) follow(ctx context.Context) {
+func (t *generationTracker) follow(ctx context.Context) {
 	for t.server.Applied() < t.data.Committed {
 		if err := timeouts.Sleep(ctx, replayInterval); err != nil {
 			return
@@ -88,7 +88,7 @@ func (t *GenerationTracker) follow(ctx context.Context) {
 }
 
 // look reads the past again, unless the revision is still seen. It returns the revision that the past now covers.
-func (t *GenerationTracker) look(ctx context.Context, seen int64) int64 {
+func (t *generationTracker) look(ctx context.Context, seen int64) int64 {
 	revision := t.server.Revision()
 	if revision != seen {
 		past, _, err := t.read(ctx)
@@ -102,7 +102,7 @@ func (t *GenerationTracker) look(ctx context.Context, seen int64) int64 {
 }
 
 // read returns the member's own past, and the revision at which its generations were written.
-func (t *GenerationTracker) read(ctx context.Context) (_ *bootstrap.Past, written int64, _ error) {
+func (t *generationTracker) read(ctx context.Context) (_ *bootstrap.Past, written int64, _ error) {
 	got, err := t.server.KV().Range(ctx, &pb.RangeRequest{Key: []byte(verify.GenerationsKey), Serializable: true})
 	if err != nil {
 		return nil, 0, err
@@ -116,7 +116,7 @@ func (t *GenerationTracker) read(ctx context.Context) (_ *bootstrap.Past, writte
 
 // Begin begins a generation, and retries until ctx ends or etcd stops. If the database is full, Lead catches up
 // on that when there is room.
-func (t *GenerationTracker) Begin(ctx context.Context) error {
+func (t *generationTracker) Begin(ctx context.Context) error {
 	g := bootstrap.Generation{ID: rand.Text()[:13], Time: time.Now().UTC().Truncate(time.Second), Idle: t.data.Written}
 	write := func(ctx context.Context) (bool, error) { return t.write(ctx, g) }
 	for {
@@ -136,7 +136,7 @@ func (t *GenerationTracker) Begin(ctx context.Context) error {
 }
 
 // write adds g to the past, unless an earlier attempt has done so.
-func (t *GenerationTracker) write(ctx context.Context, g bootstrap.Generation) (done bool, err error) {
+func (t *generationTracker) write(ctx context.Context, g bootstrap.Generation) (done bool, err error) {
 	past, written, err := t.read(ctx)
 	if err != nil {
 		return false, err
@@ -156,7 +156,7 @@ func (t *GenerationTracker) write(ctx context.Context, g bootstrap.Generation) (
 }
 
 // Lead begins a generation whenever this member becomes the leader or owes one, until ctx ends.
-func (t *GenerationTracker) Lead(ctx context.Context) {
+func (t *generationTracker) Lead(ctx context.Context) {
 	for {
 		var again <-chan time.Time
 		if t.owed.Load() {

@@ -14,7 +14,7 @@ import (
 // hold sets the greeting that the server sends while etcd is not running. An empty server gets a new ID each time.
 func (m *member) hold() {
 	g := &bootstrap.Greeting{
-		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: NewMemberID(),
+		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: newMemberID(),
 		List: m.own.Addresses(), Certified: true,
 		Process: m.process, Former: m.data == nil && (m.retired != nil || m.Dir.HadData()),
 		Replaced: m.replaced.Reason, Lost: m.replaced.Lost,

@@ -20,8 +20,8 @@ import (
 // verdictInterval is the time between two attempts to get the other members' verdict at a start.
 const verdictInterval = 500 * time.Millisecond
 
-// IntegrityChecker checks the data of an embedded etcd.
-type IntegrityChecker struct {
+// integrityChecker checks the data of an embedded etcd.
+type integrityChecker struct {
 	Dir   datadir.Dir
 	Peers *transport.Client // nil for a server that is alone
 
@@ -31,10 +31,10 @@ type IntegrityChecker struct {
 }
 
 // Fatal returns the damage that has stopped this member, or nil.
-func (c *IntegrityChecker) Fatal() error { return c.fatal.Get() }
+func (c *integrityChecker) Fatal() error { return c.fatal.Get() }
 
 // Verify runs all checks.
-func (c *IntegrityChecker) Verify(ctx context.Context, s *embedded.Server) error {
+func (c *integrityChecker) Verify(ctx context.Context, s *embedded.Server) error {
 	err := c.checkSums(ctx, s)
 	if err == nil {
 		err = c.conclude(s, files.CompareWithDisk(ctx, files.DatabaseFile(c.Dir.Etcd())))
@@ -48,7 +48,7 @@ func (c *IntegrityChecker) Verify(ctx context.Context, s *embedded.Server) error
 // Compare returns an error if this member's data differs from that of the other members. If its checksums are wrong,
 // Compare waits until enough members answer to tell why. Call it at the start: from then on, the others can ask this
 // member for its finding.
-func (c *IntegrityChecker) Compare(ctx context.Context, s *embedded.Server) error {
+func (c *integrityChecker) Compare(ctx context.Context, s *embedded.Server) error {
 	s.AnswerChecks(c.findings(s))
 	for told := false; len(s.OtherVoters()) > 0; told = true {
 		err := c.checkSums(ctx, s)
@@ -69,7 +69,7 @@ func (c *IntegrityChecker) Compare(ctx context.Context, s *embedded.Server) erro
 }
 
 // conclude adds advice to an error about damage. It also stops the member, unless it is the only one.
-func (c *IntegrityChecker) conclude(s *embedded.Server, err error) error {
+func (c *integrityChecker) conclude(s *embedded.Server, err error) error {
 	if !errors.Is(err, record.ErrDamaged) {
 		return err
 	}

@@ -33,7 +33,7 @@ const (
 // data that is consistent in itself, but differs from the cluster's. This member counts as damaged if a majority
 // agrees on a different hash, and a second comparison confirms that. etcd's own check is of no use here, because its
 // alarm makes all members refuse writes.
-func (c *IntegrityChecker) compareMembers(ctx context.Context, s *embedded.Server) error {
+func (c *integrityChecker) compareMembers(ctx context.Context, s *embedded.Server) error {
 	others := s.OtherVoters()
 	if _, inUse, _ := s.Database(); len(others) == 0 || inUse > maxHashedBytes {
 		return nil

@@ -2,5 +2,5 @@
 // the other members. A damaged member stops, so that it cannot pass its data on. A single server goes on, and says what
 // to do. A checksum that is wrong on all members is the writer's fault: the members withdraw it, and go on.
 //
-// A IntegrityChecker is safe for concurrent use.
+// A integrityChecker is safe for concurrent use.
 package member

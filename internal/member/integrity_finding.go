@@ -19,7 +19,7 @@ import (
 const maxFindingBytes = 64 << 10
 
 // findings returns the handler that answers askFinding.
-func (c *IntegrityChecker) findings(s *embedded.Server) http.HandlerFunc {
+func (c *integrityChecker) findings(s *embedded.Server) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("member") != s.ID() {
 			http.Error(w, "another member has this address now", http.StatusConflict)
@@ -44,7 +44,7 @@ func (c *IntegrityChecker) findings(s *embedded.Server) http.HandlerFunc {
 }
 
 // askFinding returns a member's finding at rev, or at its own current revision if rev is 0.
-func (c *IntegrityChecker) askFinding(
+func (c *integrityChecker) askFinding(
 	ctx context.Context, m bootstrap.Member, rev int64, timeout time.Duration,
 ) (finding string, err error) {
 	client := &http.Client{Transport: c.Peers.Transport, Timeout: timeout}

@@ -19,7 +19,7 @@ const (
 
 // MaySend waits until s has verified its database, and may send it to another member. It returns false only if s stops,
 // as it does for damage. Use it as embedded.Config.MaySend.
-func (c *IntegrityChecker) MaySend(s *embedded.Server) bool {
+func (c *integrityChecker) MaySend(s *embedded.Server) bool {
 	return c.sending.await(s.Stopped(), func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), sendCheckLife)
 		defer cancel()

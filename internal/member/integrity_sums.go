@@ -24,7 +24,7 @@ var errNoVerdict = errors.New("start all other members, whose copies show whethe
 
 // verifyAt verifies the checksums of this member's copy at rev, or at its current revision if rev is 0. It returns the
 // revision that it has read.
-func (c *IntegrityChecker) verifyAt(ctx context.Context, s *embedded.Server, rev int64) (int64, error) {
+func (c *integrityChecker) verifyAt(ctx context.Context, s *embedded.Server, rev int64) (int64, error) {
 	if rev == 0 {
 		now, err := s.KV().Range(ctx, &pb.RangeRequest{Key: []byte{0}, CountOnly: true, Serializable: true})
 		if err != nil {
@@ -36,7 +36,7 @@ func (c *IntegrityChecker) verifyAt(ctx context.Context, s *embedded.Server, rev
 }
 
 // checkSums verifies the checksums. If they are wrong, the other members' copies decide what that means.
-func (c *IntegrityChecker) checkSums(ctx context.Context, s *embedded.Server) error {
+func (c *integrityChecker) checkSums(ctx context.Context, s *embedded.Server) error {
 	began := time.Now()
 	rev, found := c.verifyAt(ctx, s, 0)
 	if found == nil {
@@ -70,7 +70,7 @@ func (c *IntegrityChecker) checkSums(ctx context.Context, s *embedded.Server) er
 }
 
 // withdraw deletes a checksum that was wrong when it was written. The next write carries a new one.
-func (c *IntegrityChecker) withdraw(ctx context.Context, s *embedded.Server, rev int64) error {
+func (c *integrityChecker) withdraw(ctx context.Context, s *embedded.Server, rev int64) error {
 	key := cmp.Or(c.Dir.Prefix, verify.DefaultPrefix) + record.SumKey
 	remove := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}}
 	if _, err := s.KV().Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{{Request: remove}}}); err != nil {

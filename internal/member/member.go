@@ -26,9 +26,9 @@ type member struct {
 	Config
 	own       peers.Place
 	process   string // see bootstrap.Greeting
-	checker   *IntegrityChecker
+	checker   *integrityChecker
 	waiting   waiting
-	disk      *FsyncMeter   // of the data directory
+	disk      *fsyncMeter   // of the data directory
 	resigning chan struct{} // see Resign
 
 	// The port stays open from the first check on.
@@ -47,7 +47,7 @@ type member struct {
 
 	stored  atomic.Pointer[bootstrap.Greeting] // the greeting while etcd is not running
 	etcd    atomic.Pointer[embedded.Server]    // nil while etcd is not running
-	past    atomic.Pointer[GenerationTracker]  // of etcd
+	past    atomic.Pointer[generationTracker]  // of etcd
 	served  atomic.Bool                        // etcd has had a leader
 	yielded fault.Latest                       // why this member has stopped its etcd
 	foreign fault.Latest                       // which servers have the data of another quorum
@@ -142,9 +142,9 @@ func (m *member) attach(e *embedded.Server) {
 	routes.Handle("/", raft)
 	routes.HandleFunc(AdmissionPath, m.serveAdmission)
 	routes.HandleFunc(WitnessPath, func(w http.ResponseWriter, r *http.Request) {
-		ServeWitness(w, r, e)
+		serveWitness(w, r, e)
 	})
-	m.past.Store(TrackGenerations(e, m.data))
+	m.past.Store(trackGenerations(e, m.data))
 	m.etcd.Store(e)
 	m.port.Attach(&peerclient.Etcd{Handler: routes, Quorum: e.Quorum()})
 	if len(e.Members()) == 1 { // it needs nobody's vote

@@ -19,8 +19,8 @@ import (
 // AdmissionPath is the endpoint at which an empty server asks to join the quorum.
 const AdmissionPath = "/hquorum/admission"
 
-// AskToJoin asks the sponsor to add the server self. It returns "" on success, and otherwise the reason.
-func AskToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Greeting, sponsor bootstrap.Reply) string {
+// askToJoin asks the sponsor to add the server self. It returns "" on success, and otherwise the reason.
+func askToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Greeting, sponsor bootstrap.Reply) string {
 	query := url.Values{"url": {self.URL}, "id": {self.ID}}.Encode()
 	_, err := peers.Call(ctx, http.MethodPost, "https://"+sponsor.Address+AdmissionPath+"?"+query, nil, &struct{}{})
 	if err == nil {
@@ -32,7 +32,7 @@ func AskToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Gre
 	return fmt.Sprintf("%s cannot admit this server yet: %v", sponsor.Name, err)
 }
 
-// ServeAdmission answers AskToJoin.
+// ServeAdmission answers askToJoin.
 func (c *Reconfig) ServeAdmission(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		http.Error(w, "it admits only a server that has shown a member's certificate", http.StatusConflict)

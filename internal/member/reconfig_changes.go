@@ -40,8 +40,8 @@ type Reconfig struct {
 	admitting sync.Mutex // held while a server is admitted
 }
 
-// NewMemberID returns a random member ID.
-func NewMemberID() string {
+// newMemberID returns a random member ID.
+func newMemberID() string {
 	return types.ID(mathrand.Uint64() | 1).String() //nolint:gosec // it needs to be unique, not secret
 }
 

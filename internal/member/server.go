@@ -31,10 +31,10 @@ type Server struct {
 	Changes *Reconfig
 
 	member      *member // nil for a server that is alone
-	checker     *IntegrityChecker
+	checker     *integrityChecker
 	maintenance *embedded.Maintenance
-	succession  *Failover
-	disks       []*FsyncMeter
+	succession  *failover
+	disks       []*fsyncMeter
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
@@ -49,8 +49,8 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 	if err := datadir.Writable(c.Dir.Etcd()); err != nil {
 		return nil, err
 	}
-	s := &Server{checker: &IntegrityChecker{Dir: c.Dir}, Poller: &Poller{Log: c.Log}, cancel: func() {}}
-	disk := NewFsyncMeter(c.Dir.Path)
+	s := &Server{checker: &integrityChecker{Dir: c.Dir}, Poller: &Poller{Log: c.Log}, cancel: func() {}}
+	disk := newFsyncMeter(c.Dir.Path)
 	if c.Member.Alone() {
 		s.Etcd, err = startAlone(ctx, c, s.checker)
 		s.Changes = &Reconfig{Server: s.Etcd, Log: c.Log}
@@ -75,7 +75,7 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 	return s, nil
 }
 
-func (s *Server) startMember(ctx context.Context, c Config, disk *FsyncMeter) error {
+func (s *Server) startMember(ctx context.Context, c Config, disk *fsyncMeter) error {
 	own, err := c.Member.Place()
 	if err != nil {
 		return err
@@ -90,16 +90,16 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *FsyncMeter) er
 }
 
 // startTasks starts what goes on beside etcd, until Close.
-func (s *Server) startTasks(c Config, disk *FsyncMeter) {
+func (s *Server) startTasks(c Config, disk *fsyncMeter) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	ctx := s.ctx
 	s.running.Go(func() { s.maintenance.Run(ctx) })
 	switch {
 	case c.UnsafeNoSync:
 	case c.JournalDir == "":
-		s.disks = []*FsyncMeter{disk}
+		s.disks = []*fsyncMeter{disk}
 	default:
-		s.disks = []*FsyncMeter{disk, NewFsyncMeter(c.JournalDir)}
+		s.disks = []*fsyncMeter{disk, newFsyncMeter(c.JournalDir)}
 	}
 	for _, meter := range s.disks {
 		s.running.Go(func() { meter.Run(ctx) })
@@ -110,7 +110,7 @@ func (s *Server) startTasks(c Config, disk *FsyncMeter) {
 	}
 	leaders := proposal.NewTracker()
 	s.Conn = leaders.Bound(s.Conn, nil)
-	s.succession = NewFailover(s.Etcd, s.member.peers, s.Poller.Refuses, c.Log)
+	s.succession = newFailover(s.Etcd, s.member.peers, s.Poller.Refuses, c.Log)
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
 	s.running.Go(func() { EverySecond(ctx, s.Poller.Greet) })
 	s.running.Go(func() { s.Changes.Settle(ctx) })

@@ -150,7 +150,7 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 	case errors.Is(err, mirror.ErrNewer):
 		return fmt.Errorf("%w: the ZooKeepers may run on old data. To keep this tree, stop them, and run hquorum "+
 			"stay or hquorum leave. To delete it and copy the ZooKeeper anyway, add --anew, or %s", err,
-			StartOver)
+			startOver)
 	case errors.Is(err, observer.ErrNoGreeting):
 		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
 			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)

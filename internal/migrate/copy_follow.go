@@ -31,7 +31,7 @@ type follower struct {
 	Host
 	server *zkserver.Server
 	config config.Options        // the server's configuration
-	free   func() (int64, error) // see Cutover
+	free   func() (int64, error) // see cutover
 	log    zerolog.Logger
 
 	opened  bool // Open was called
@@ -46,7 +46,7 @@ type Host struct {
 	// Open starts serving clients as soon as the tree is hquorum's, and the local ZooKeeper has released its ports.
 	// It calls report with the reason if it has to wait for a port.
 	Open func(ctx context.Context, report func(error))
-	// Moved, Members and Logins are as in Cutover.
+	// Moved, Members and Logins are as in cutover.
 	Moved   func(from, until time.Time)
 	Members func() *membership.Membership
 	Logins  Logins
@@ -123,7 +123,7 @@ func (f *follower) run(ctx context.Context) error {
 			f.replace = mirror.ReplaceOlder
 			continue
 		case errors.Is(err, mirror.ErrDiffers):
-			return fmt.Errorf("%w. The ZooKeeper is not affected. To copy it again, %s", err, StartOver)
+			return fmt.Errorf("%w. The ZooKeeper is not affected. To copy it again, %s", err, startOver)
 		case errors.Is(err, mirror.ErrTaken), store.Unanswered(err):
 		case err != nil:
 			return err
@@ -193,11 +193,11 @@ func (f *follower) takeTurn(ctx context.Context) (*mirror.Turn, error) {
 }
 
 // perform answers a request. During a real move, no other server can seize the turn.
-func (f *follower) perform(ctx context.Context, mover *Cutover, r *moveRequest) {
+func (f *follower) perform(ctx context.Context, mover *cutover, r *moveRequest) {
 	if !r.options.DryRun {
 		release, err := mover.Mirror.Hold(ctx)
 		if err != nil {
-			r.err <- fmt.Errorf("%w; try again: %w", ErrProblems, err)
+			r.err <- fmt.Errorf("%w; try again: %w", errProblems, err)
 			return
 		}
 		defer release() // after the answer, because it waits for etcd
@@ -285,8 +285,8 @@ func (f *follower) mirror(ctx context.Context) (*mirror.Mirror, error) {
 }
 
 // mover returns a RequestMove for m. The RequestMove calls halt to stop m from copying.
-func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *Cutover {
-	mover := &Cutover{
+func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *cutover {
+	mover := &cutover{
 		Config:   f.config,
 		Server:   f.server,
 		Mirror:   m,

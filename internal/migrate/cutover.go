@@ -20,8 +20,8 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-// Cutover replaces an ensemble with its copy. It can succeed only once.
-type Cutover struct {
+// cutover replaces an ensemble with its copy. It can succeed only once.
+type cutover struct {
 	// Config is the configuration of Server.
 	Config   config.Options
 	Server   *zkserver.Server
@@ -56,19 +56,19 @@ type CutoverOptions struct {
 	Logs []string
 }
 
-// ErrProblems means that the move did not start, because a check failed.
-var ErrProblems = errors.New("the move was not begun")
+// errProblems means that the move did not start, because a check failed.
+var errProblems = errors.New("the move was not begun")
 
 // pollInterval is the time between two probes of the ensemble.
 const pollInterval = 25 * time.Millisecond
 
 // Run performs the move, and reports each step. Until it reports EventTaken, ending ctx cancels the move and leaves
 // everything unchanged.
-func (m *Cutover) Run(ctx context.Context, o CutoverOptions, report func(Event)) error {
+func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event)) error {
 	problems := 0
 	k, err := learn(m.Ensemble.Voters(), o)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrProblems, err)
+		return fmt.Errorf("%w: %w", errProblems, err)
 	}
 	for _, e := range m.check(ctx, k) {
 		if report(e); e.State == EventProblem {
@@ -76,7 +76,7 @@ func (m *Cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 		}
 	}
 	if problems > 0 {
-		return fmt.Errorf("%w: solve %s first", ErrProblems, count(problems))
+		return fmt.Errorf("%w: solve %s first", errProblems, count(problems))
 	}
 	if o.DryRun {
 		order := m.stopOrder(m.Ensemble.Leader())
@@ -95,7 +95,7 @@ func (m *Cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 	}
 	err = s.await(ctx)
 	switch {
-	case errors.Is(err, ErrUnproven):
+	case errors.Is(err, errUnproven):
 		return fmt.Errorf("hquorum has not taken over, and nothing has changed: %w. "+
 			"Start the ZooKeepers again, run hquorum move again and stop the leader last, "+
 			"or name the data directories of a majority with --logs", err)
@@ -135,7 +135,7 @@ func count(problems int) string {
 }
 
 // stopOrder returns the instruction that tells the operator in which order to stop the servers.
-func (m *Cutover) stopOrder(leader ensemble.Server) Event {
+func (m *cutover) stopOrder(leader ensemble.Server) Event {
 	const apart = "make sure that nothing starts them again (systemctl disable --now)"
 	voters := m.Ensemble.Voters()
 	if len(voters.Servers) == 1 {

@@ -12,7 +12,7 @@ import (
 var monitoringWords = []string{"conf", "cons", "dirs", "dump", "envi", "isro", "mntr", "ruok", "stat", "wchs"}
 
 // checkMembers names the members that are down.
-func (m *Cutover) checkMembers() (events []Event) {
+func (m *cutover) checkMembers() (events []Event) {
 	const remedy = "start it first: the move fails if hquorum loses its majority"
 	all := m.Members()
 	for _, member := range all.Members {
@@ -29,7 +29,7 @@ func (m *Cutover) checkMembers() (events []Event) {
 }
 
 // checkWords names the four-letter words that ZooKeeper answers, and hquorum will refuse.
-func (m *Cutover) checkWords(ctx context.Context) Event {
+func (m *cutover) checkWords(ctx context.Context) Event {
 	allowed := m.Config.Whitelist
 	refused := slices.DeleteFunc(slices.Clone(monitoringWords), func(word string) bool {
 		return slices.Contains(allowed, word) || slices.Contains(allowed, "*") ||

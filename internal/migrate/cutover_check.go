@@ -24,7 +24,7 @@ const maxLag = time.Second
 const minFreeBytes = 1 << 30
 
 // check runs all checks that are possible before the move.
-func (m *Cutover) check(ctx context.Context, k known) []Event {
+func (m *cutover) check(ctx context.Context, k known) []Event {
 	m.awaitCopy(ctx)
 	events := []Event{m.checkCopy(k), m.checkSessions(), m.checkSchemes()}
 	events = slices.Concat(events, m.checkMembers(), m.checkPeers())
@@ -46,7 +46,7 @@ func (m *Cutover) check(ctx context.Context, k known) []Event {
 }
 
 // checkRunning runs the checks that need a running ensemble.
-func (m *Cutover) checkRunning(ctx context.Context) []Event {
+func (m *cutover) checkRunning(ctx context.Context) []Event {
 	said, err := ensemble.AskSettings(ctx, m.Client) // its session is a transaction with a digest to compare
 	for began := time.Now(); err == nil && m.Mirror.Status().Compared == 0 && time.Since(began) < maxLag; {
 		err = timeouts.Sleep(ctx, pollInterval)
@@ -57,7 +57,7 @@ func (m *Cutover) checkRunning(ctx context.Context) []Event {
 
 // checkProvable checks that the move can see the followers stop. The leader proves that the copy is complete,
 // and can do so only after the others have left it without a majority.
-func (m *Cutover) checkProvable(ctx context.Context, k known) []Event {
+func (m *cutover) checkProvable(ctx context.Context, k known) []Event {
 	voters, leader := m.Ensemble.Voters(), m.Ensemble.Leader()
 	if len(m.Logs) > 0 || k.complete(voters) {
 		return nil
@@ -89,7 +89,7 @@ func (m *Cutover) checkProvable(ctx context.Context, k known) []Event {
 }
 
 // checkLeader checks that a majority follows the leader now. The proof starts from that fact when the servers stop.
-func (m *Cutover) checkLeader(ctx context.Context) []Event {
+func (m *cutover) checkLeader(ctx context.Context) []Event {
 	const patience = 5 * time.Second
 	if len(m.Logs) > 0 { // a standalone server
 		return nil
@@ -106,7 +106,7 @@ func (m *Cutover) checkLeader(ctx context.Context) []Event {
 }
 
 // awaitCopy gives the copy time to catch up after a burst of writes.
-func (m *Cutover) awaitCopy(ctx context.Context) {
+func (m *cutover) awaitCopy(ctx context.Context) {
 	const catchUpTimeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
@@ -114,7 +114,7 @@ func (m *Cutover) awaitCopy(ctx context.Context) {
 	}
 }
 
-func (m *Cutover) checkCopy(k known) Event {
+func (m *cutover) checkCopy(k known) Event {
 	s := m.Mirror.Status()
 	switch {
 	case !s.Connected && k.complete(m.Ensemble.Voters()):
@@ -139,7 +139,7 @@ func (m *Cutover) checkCopy(k known) Event {
 	return fine("the copy is up to date, at zxid 0x%x", int64(s.Zxid))
 }
 
-func (m *Cutover) checkDigests() Event {
+func (m *cutover) checkDigests() Event {
 	if n := m.Mirror.Status().Compared; n > 0 {
 		return fine("the copy is correct: the last %d changes match ZooKeeper's digests", n)
 	}
@@ -149,7 +149,7 @@ func (m *Cutover) checkDigests() Event {
 	)
 }
 
-func (m *Cutover) checkSessions() Event {
+func (m *cutover) checkSessions() Event {
 	longest := time.Duration(0)
 	all := slices.DeleteFunc(m.Server.Sessions(), isClaim)
 	for _, s := range all {
@@ -165,7 +165,7 @@ func (m *Cutover) checkSessions() Event {
 }
 
 // checkPeers warns about HBase's replication peers, because their region servers tolerate only a short outage.
-func (m *Cutover) checkPeers() []Event {
+func (m *cutover) checkPeers() []Event {
 	var events []Event
 	parents := m.Config.ZnodeParents
 	if len(parents) == 0 {
@@ -187,7 +187,7 @@ func (m *Cutover) checkPeers() []Event {
 }
 
 // checkDisk checks that there is enough free disk space.
-func (m *Cutover) checkDisk() Event {
+func (m *cutover) checkDisk() Event {
 	free, err := m.Free()
 	switch {
 	case err != nil:
@@ -202,7 +202,7 @@ func (m *Cutover) checkDisk() Event {
 }
 
 // checkAddresses checks whether the addresses on which this server will accept clients are in use.
-func (m *Cutover) checkAddresses() []Event {
+func (m *cutover) checkAddresses() []Event {
 	var events []Event
 	for _, a := range slices.Concat(m.Config.Listen, m.Config.TLS.Listen) {
 		l, err := net.Listen("tcp", a)
@@ -221,7 +221,7 @@ func (m *Cutover) checkAddresses() []Event {
 }
 
 // checkSettings compares the settings that the ZooKeeper has reported with hquorum's.
-func (m *Cutover) checkSettings(said map[string]string) []Event {
+func (m *cutover) checkSettings(said map[string]string) []Event {
 	if len(said) == 0 {
 		return []Event{warning("cannot compare the settings: the ZooKeeper did not answer in time", "try again")}
 	}
@@ -249,7 +249,7 @@ func (m *Cutover) checkSettings(said map[string]string) []Event {
 }
 
 // checkLimits compares the settings that affect clients.
-func (m *Cutover) checkLimits(said map[string]string) Event {
+func (m *cutover) checkLimits(said map[string]string) Event {
 	c := m.Config
 	var differ, flags []string
 	for _, here := range []struct {
@@ -277,7 +277,7 @@ func (m *Cutover) checkLimits(said map[string]string) Event {
 }
 
 // checkSchemes looks for ACLs with an authentication scheme that is not enabled in hquorum.
-func (m *Cutover) checkSchemes() Event {
+func (m *cutover) checkSchemes() Event {
 	for scheme, p := range m.Server.Schemes() {
 		if scheme == "world" || scheme == "ip" || slices.Contains(schemes(m.Config), scheme) {
 			continue

@@ -44,7 +44,7 @@ func ownKey(id znode.SessionID) store.Key {
 func isClaim(s zkserver.Session) bool { return slices.Contains(claimTimeouts, s.Timeout) }
 
 // hasRival reports whether the copy contains another quorum's claim.
-func (m *Cutover) hasRival(ctx context.Context) (bool, error) {
+func (m *cutover) hasRival(ctx context.Context) (bool, error) {
 	for _, s := range m.Server.Sessions() {
 		if !isClaim(s) {
 			continue
@@ -58,7 +58,7 @@ func (m *Cutover) hasRival(ctx context.Context) (bool, error) {
 }
 
 // checkRivals checks that no other quorum is moving, as far as that can be known before the claim is made.
-func (m *Cutover) checkRivals(ctx context.Context) []Event {
+func (m *cutover) checkRivals(ctx context.Context) []Event {
 	switch rivalled, err := m.hasRival(ctx); {
 	case err != nil:
 		return []Event{problem("etcd does not answer: "+err.Error(), "check the members, and try again")}
@@ -76,7 +76,7 @@ func (m *Cutover) checkRivals(ctx context.Context) []Event {
 
 // claim makes this quorum's claim. It returns nil if the ZooKeeper has already stopped, or does not grant such
 // a session.
-func (m *Cutover) claim(ctx context.Context, report func(Event)) (*claim, error) {
+func (m *cutover) claim(ctx context.Context, report func(Event)) (*claim, error) {
 	if !m.Mirror.Status().Connected {
 		return nil, nil
 	}
@@ -90,12 +90,12 @@ func (m *Cutover) claim(ctx context.Context, report func(Event)) (*claim, error)
 	}
 	if err := m.confirm(ctx, session.ID()); err != nil {
 		session.Close()
-		return nil, fmt.Errorf("%w: %w", ErrProblems, err)
+		return nil, fmt.Errorf("%w: %w", errProblems, err)
 	}
 	return &claim{session}, nil
 }
 
-func (m *Cutover) openClaim(ctx context.Context) (*zkclient.Session, error) {
+func (m *cutover) openClaim(ctx context.Context) (*zkclient.Session, error) {
 	o := m.Client
 	// A second session would look like a rival's claim, and a hung server would still open one when it wakes up.
 	o.HeadStart, o.Hosts = o.CallTimeout/3, hosts.New(hosts.Parse(o.Servers), skipHung(o.Access))
@@ -127,7 +127,7 @@ func skipHung(via access.Access) hosts.DialFunc {
 
 // confirm waits until the copy contains the claim, and therefore all earlier ones, and fails if one is a
 // rival's. If two claims are made at once, both may fail.
-func (m *Cutover) confirm(ctx context.Context, id znode.SessionID) error {
+func (m *cutover) confirm(ctx context.Context, id znode.SessionID) error {
 	note := store.Txn{Ops: []store.Op{{Key: ownKey(id), Value: []byte("{}")}}}
 	if _, err := m.Server.Store().Commit(ctx, note); err != nil {
 		return err

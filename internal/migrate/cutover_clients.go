@@ -51,7 +51,7 @@ type rollCall struct {
 }
 
 // reportClients reports the clients that reconnect, until all have done so, were refused, or have lost their sessions.
-func (m *Cutover) reportClients(ctx context.Context, report func(Event)) {
+func (m *cutover) reportClients(ctx context.Context, report func(Event)) {
 	c := newRollCall(m.Server.Sessions(), m.Config.SASL.Wanted() || len(m.Config.RequireAuth) > 0, report)
 	all := len(c.waiting)
 	for time.Since(c.began) < clientsTimeout && len(c.waiting) > 0 && ctx.Err() == nil {

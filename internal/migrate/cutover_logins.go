@@ -19,7 +19,7 @@ type Logins interface {
 }
 
 // checkLogins tries each member's keytab, and names the logins that ZooKeeper accepts and hquorum will refuse.
-func (m *Cutover) checkLogins(ctx context.Context) (events []Event) {
+func (m *cutover) checkLogins(ctx context.Context) (events []Event) {
 	trials := m.Logins.Trials(ctx)
 	if !slices.ContainsFunc(trials, func(r KerberosCheck) bool { return r.Principal != "" }) {
 		return nil

@@ -14,12 +14,12 @@ import (
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
 )
 
-// ErrUnproven means that the ZooKeeper servers have stopped, and the copy may lack changes that they acknowledged.
-var ErrUnproven = errors.New("the ZooKeepers may have acknowledged changes that the copy lacks")
+// errUnproven means that the ZooKeeper servers have stopped, and the copy may lack changes that they acknowledged.
+var errUnproven = errors.New("the ZooKeepers may have acknowledged changes that the copy lacks")
 
 // stopping tracks the servers while the operator stops them.
 type stopping struct {
-	*Cutover
+	*cutover
 	proof
 	known    known
 	seen     []ensemble.Sight                   // the result of the last probe
@@ -30,9 +30,9 @@ type stopping struct {
 	asked    bool            // the operator has been asked to stop the leader, too
 }
 
-func (m *Cutover) newStopping(k known, report func(Event)) *stopping {
+func (m *cutover) newStopping(k known, report func(Event)) *stopping {
 	return &stopping{
-		Cutover: m, known: k, report: report, last: m.Ensemble.Leader(),
+		cutover: m, known: k, report: report, last: m.Ensemble.Leader(),
 		answered: map[ensemble.Server]time.Time{}, reported: map[ensemble.Server]ensemble.State{},
 	}
 }
@@ -49,7 +49,7 @@ func (s *stopping) beginProof(ctx context.Context) error {
 		s.report(e)
 	}
 	if len(problems) > 0 {
-		return fmt.Errorf("%w: solve %s first", ErrProblems, count(len(problems)))
+		return fmt.Errorf("%w: solve %s first", errProblems, count(len(problems)))
 	}
 	return nil
 }
@@ -146,20 +146,20 @@ func (s *stopping) done(e mirror.Evidence) (bool, error) {
 		return true, nil
 	case s.refuted(e):
 		return false, fmt.Errorf("%w: a majority still acknowledges changes, "+
-			"so one of the servers that seem to have stopped still runs: %s", ErrUnproven, s.names())
+			"so one of the servers that seem to have stopped still runs: %s", errUnproven, s.names())
 	case !e.Ended.IsZero() && s.noLaterLeader(e) && s.allReceived(e):
 		s.askToStop(leader) // it may have stepped down by itself
 		return true, nil
 	case !e.Ended.IsZero() && s.stopped(leader):
 		return false, fmt.Errorf("%w: %s was the leader, and stopped before the others or lost its connection "+
 			"to hquorum",
-			ErrUnproven, label(leader))
+			errUnproven, label(leader))
 	case !e.Ended.IsZero():
 		return false, fmt.Errorf("%w: %s was the leader, and its connection to hquorum ended before it had confirmed "+
-			"that the copy is complete", ErrUnproven, label(leader))
+			"that the copy is complete", errUnproven, label(leader))
 	case s.allReceived(e) && !s.noLaterLeader(e):
 		return false, fmt.Errorf("%w: the servers that stopped may have followed another leader, and %s still runs",
-			ErrUnproven, label(leader))
+			errUnproven, label(leader))
 	case s.allReceived(e):
 		s.askToStop(leader)
 	}

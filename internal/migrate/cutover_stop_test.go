@@ -16,7 +16,7 @@ func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 		servers := ensemble.New(ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2"), nil)
 		gone, asked := time.Now(), 0
 		s := &stopping{
-			Cutover: &Cutover{Ensemble: servers}, proof: proof{needed: gone, gone: gone},
+			cutover: &cutover{Ensemble: servers}, proof: proof{needed: gone, gone: gone},
 			seen:   []ensemble.Sight{{Server: servers.Leader(), State: state}},
 			report: func(e Event) { asked += strings.Count(e.Text, "now stop") },
 		}
@@ -32,7 +32,7 @@ func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 func TestOrderOfFive(t *testing.T) {
 	voters := ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n" +
 		"server.6=f:1:2:observer")
-	got := (&Cutover{Ensemble: ensemble.New(voters, nil)}).stopOrder(voters.Servers[1])
+	got := (&cutover{Ensemble: ensemble.New(voters, nil)}).stopOrder(voters.Servers[1])
 	if !strings.Contains(got.Command, "in a c d e b;") || !strings.Contains(got.Remedy, "as soon as d stops") {
 		t.Errorf("stopOrder = %+v; want b last, and the outage to begin with d", got)
 	}

@@ -82,7 +82,7 @@ func (s *stopping) stillDown(ctx context.Context) error {
 }
 
 // storeProblem returns an error if hquorum could not serve now.
-func (m *Cutover) storeProblem() error {
+func (m *cutover) storeProblem() error {
 	if err := m.Server.Current(); err != nil {
 		return fmt.Errorf("hquorum itself cannot serve (see hquorum quorum): %w", err)
 	}

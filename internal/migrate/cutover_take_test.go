@@ -66,7 +66,7 @@ func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 	}
 	t.Cleanup(func() { server.Close() })
 	voters := ensemble.Voters{Servers: []ensemble.Server{{ID: "1", Election: porttest.Address(t)}}}
-	m := &Cutover{Server: server, Ensemble: ensemble.New(voters, nil), Halt: func() {}}
+	m := &cutover{Server: server, Ensemble: ensemble.New(voters, nil), Halt: func() {}}
 	if m.Mirror, err = mirror.New(t.Context(), server, follow, turn); err != nil {
 		t.Fatal(err)
 	}

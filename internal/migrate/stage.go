@@ -66,8 +66,8 @@ type leads map[Command]State
 const (
 	// Block tells the operator how to keep a ZooKeeper from starting, whatever manages it.
 	Block = "in each ZooKeeper's dataDir, run `mv version-2 version-2.moved-$(date +%s) && touch version-2`"
-	// StartOver tells the operator how to replace hquorum's tree with a new copy.
-	StartOver = "stop hquorum on all machines, rename its data directories (with your own etcd, choose another " +
+	// startOver tells the operator how to replace hquorum's tree with a new copy.
+	startOver = "stop hquorum on all machines, rename its data directories (with your own etcd, choose another " +
 		"prefix), and start it with the line `join` in hquorum.yaml"
 	// WithoutMajority tells the operator what to do if hquorum has lost its majority.
 	WithoutMajority = "Restore the majority, and do not start the ZooKeepers on their old data. To go back without " +
@@ -120,7 +120,7 @@ var table = []row{
 		Contested, func(f StageFacts) bool { return len(f.Running) > 0 },
 		"hquorum is the quorum, but ZooKeeper runs again at ZOOKEEPERS, and its clients may see old data",
 		"Stop these ZooKeepers. Then, " + Block + ". Only if you went back to them on purpose, keep them: " +
-			StartOver + ". If another ensemble has their ports now, leave it alone, and run `hquorum stay --for-good`.",
+			startOver + ". If another ensemble has their ports now, leave it alone, and run `hquorum stay --for-good`.",
 		leads{CommandStay: Settled}, // with --for-good
 	}, {
 		Stranded, func(f StageFacts) bool { return f.CanReturn && !f.Majority },
@@ -135,7 +135,7 @@ var table = []row{
 	}, {
 		Settled, func(StageFacts) bool { return true },
 		"hquorum is the quorum, and its tree is not a copy",
-		"To replace that tree with a ZooKeeper's, " + StartOver + ".",
+		"To replace that tree with a ZooKeeper's, " + startOver + ".",
 		leads{CommandLeave: Leaving, CommandStay: Settled},
 	},
 }

@@ -24,26 +24,36 @@ func matches(pattern, name string) bool {
 	return name == pattern || name+"." == pattern || strings.HasPrefix(name, pattern+"/")
 }
 
-var (
-	engine = group{"shim.", "internal/shim"}
-	hbase  = group{
-		"hbasemodel", "hbaserpc", "internal/hbase", "lookout", "locate", "catalog", "api", "dashboard",
-		"roster",
-	}
-	libraries = slices.Concat(hbase, group{
-		"access", "backend", "certs", "election", "kerberos", "liveness", "quorum", "sasl", "schema", "shim",
-		"internal/backend", "internal/base", "internal/etcd", "internal/history", "internal/member",
-		"internal/shim", "internal/snapshot", "internal/zk",
-	})
-	program = group{"internal/server", "internal/migrate", "internal/cli"}
-	product = slices.Concat(libraries, program, group{".", "cmd"})
-	etcd    = group{"go.etcd.io/etcd"}
+// layers has the folders of internal from the top down. A package there imports only its own folder and lower ones.
+var layers = []string{
+	"cli", "server", "web", "migrate", "config", "monitor", "instance", "hbaseclient", "hbase", "backend", "snapshot",
+	"member", "zkclient", "zkserver", "etcd", "zk", "storage", "memberstatus", "base",
+}
 
-	decisions = group{
-		"internal/member/fitness", "internal/member/founding", "internal/member/peerport", "internal/member/roster",
-		"internal/member/secret",
+var (
+	engine = group{
+		"shim.", "internal/zkserver", "internal/storage/checksum", "internal/storage/journal",
+		"internal/storage/memstore", "internal/storage/notes", "internal/storage/record",
 	}
+	hbase  = group{
+		"hbasemodel", "hbaserpc", "internal/hbase", "internal/hbaseclient", "internal/monitor", "internal/web/dashboard",
+		"lookout", "locate", "catalog", "api.", "api/apitypes", "dashboard", "roster",
+	}
+	public = group{
+		"access", "api", "backend", "catalog", "certs", "dashboard", "election", "hbasemodel", "hbaserpc", "kerberos",
+		"liveness", "locate", "lookout", "quorum", "roster", "sasl", "schema", "shim",
+	}
+	program = group{"internal/cli", "internal/server", "internal/web.", "internal/migrate", "internal/config"}
+	product = slices.Concat(public, group{".", "cmd"}, inInternal(layers))
+	etcd    = group{"go.etcd.io/etcd"}
 )
+
+func inInternal(folders []string) (g group) {
+	for _, folder := range folders {
+		g = append(g, "internal/"+folder)
+	}
+	return g
+}
 
 // A rule forbids some packages to import others.
 type rule struct {
@@ -53,52 +63,45 @@ type rule struct {
 	indirectly    bool  // not through other packages either
 }
 
-var rules = []rule{{
+var rules = append(layerRules(), []rule{{
 	reason:   "the product behaves the same in its users' tests",
 	packages: product, never: group{"testing"},
-	but: group{"internal/shim/conn/conntest", "internal/shim/replica/replicatest"},
+	but: group{"internal/zkserver/conn/conntest", "internal/zkserver/replica/replicatest"},
 }, {
 	reason:   "every layer uses these helpers, so they know nothing of hquorum",
-	packages: group{"internal/base"}, never: product, except: group{"internal/base"},
+	packages: group{"internal/base"}, never: public,
 }, {
-	reason:   "the model of founding runs these decisions without a network, a store or etcd",
-	packages: decisions, never: slices.Concat(product, etcd), except: group{"internal/base", "internal/member/fitness"},
+	reason:   "the model of the bootstrap runs these decisions without a network, a store or etcd",
+	packages: group{"internal/etcd/bootstrap", "internal/memberstatus"}, never: slices.Concat(product, etcd),
+	except: group{"internal/base", "internal/memberstatus", "api/membership"},
 }, {
 	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
-	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files", "internal/base/boltfile"},
+	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files"},
 	never: group{"go.etcd.io/etcd/server", "go.etcd.io/raft/v3/raftpb", "go.etcd.io/bbolt"},
 }, {
-	reason:   "these packages run one etcd or reach one; what members do with each other is built on them",
-	packages: group{"internal/etcd"}, never: group{"internal/member"}, except: group{"internal/member/founding"},
-}, {
-	reason:   "backend is the front of these packages, and they never call it",
-	packages: group{"internal/etcd", "internal/member"}, never: group{"backend", "internal/backend"},
-}, {
-	reason:   "life puts a member's parts together, and only backend starts it",
-	packages: product, but: group{"internal/backend"}, never: group{"internal/member/life"},
-}, {
 	reason:   "ZooKeeper's formats and its client also serve --zk, where no hquorum runs",
-	packages: group{"internal/zk"}, never: product,
-	except: group{"internal/base", "internal/zk", "access", "shim/znode", "internal/shim/record"},
+	packages: group{"internal/zk", "internal/zkclient."}, never: product,
+	except: group{"internal/base", "internal/zk", "access", "shim/znode", "internal/storage/record"},
 }, {
-	reason:   "the engine is a ZooKeeper for any client; what it knows of HBase comes in through shim.Config",
-	packages: group{"shim", "internal/shim"}, but: group{"shim."}, never: hbase, indirectly: true,
+	reason:   "the engine is a ZooKeeper for any client; what it knows of HBase comes in through its Config",
+	packages: slices.Concat(engine, group{"shim"}), but: group{"shim."}, never: hbase, indirectly: true,
 }, {
 	reason:   "the engine's front knows only which znodes are those of HBase's servers",
-	packages: group{"shim."}, never: hbase, except: group{"internal/hbase/root"}, indirectly: true,
+	packages: group{"shim."}, never: hbase, except: group{"internal/hbase/znodepaths"}, indirectly: true,
 }, {
 	reason:   "the engine also runs on a store in memory, which the simulation depends on",
 	packages: engine, never: etcd, indirectly: true,
 }, {
 	reason:   "the tree's rules are pure functions of a request and a view",
-	packages: group{"internal/shim/tree"}, never: engine, except: group{"internal/shim/record", "internal/shim/quota"},
+	packages: group{"internal/zkserver/tree"}, never: engine,
+	except: group{"internal/storage/record", "internal/zkserver/quota"},
 }, {
 	reason:   "data flows one way: a connection calls the writer and the replica, and they never call it",
-	packages: group{"internal/shim/replica", "internal/shim/commit", "internal/shim/journal", "internal/shim/relay"},
-	never:    group{"internal/shim/conn", "internal/shim/session", "internal/shim/watch"}, indirectly: true,
+	packages: group{"internal/zkserver/replica", "internal/zkserver/commit", "internal/zkserver/relay"},
+	never:    group{"internal/zkserver/conn", "internal/zkserver/session", "internal/zkserver/watch"}, indirectly: true,
 }, {
 	reason:   "the views of HBase read a Source, so they work on a ZooKeeper, a snapshot and the past alike",
-	packages: hbase, but: group{"hbasemodel/shimsource", "internal/hbase/shimsource"},
+	packages: hbase, but: group{"hbasemodel/shimsource", "internal/hbase/shimsource", "internal/monitor/replay"},
 	never:      slices.Concat(engine, group{"internal/backend"}),
 	indirectly: true,
 }, {
@@ -110,13 +113,13 @@ var rules = []rule{{
 	},
 }, {
 	reason:   "a program that only follows a cluster stays small",
-	packages: group{"roster"}, never: etcd, indirectly: true,
+	packages: group{"roster", "locate", "lookout"}, never: etcd, indirectly: true,
 }, {
 	reason:   "a Go program that imports a library gets no flags, signals or ports with it",
-	packages: libraries, never: slices.Concat(program, group{"."}),
+	packages: public, never: program, indirectly: true,
 }, {
-	reason:   "the commands and the package at the top put the parts together; no part calls them",
-	packages: program, but: group{"internal/cli"}, never: group{"internal/cli", "."},
+	reason:   "the package at the top puts the parts together; no part calls it",
+	packages: product, but: group{"internal/cli"}, never: group{"."},
 }, {
 	reason:   "a released binary contains no test code",
 	packages: product, never: group{"test", "hbasetest", "internal/testkit"},
@@ -126,7 +129,17 @@ var rules = []rule{{
 		"internal/testkit/wire", "test/compat/diff", "internal/testkit/sim/judge", "test/faults/election/judge",
 	},
 	never: product, indirectly: true,
-}}
+}}...)
+
+// layerRules forbids each layer to import those above it.
+func layerRules() (all []rule) {
+	for i := range layers {
+		all = append(all, rule{
+			reason: "a layer imports only lower ones", packages: inInternal(layers[i : i+1]), never: inInternal(layers[:i]),
+		})
+	}
+	return all
+}
 
 // listed is what `go list -json` says about a package.
 type listed struct {

@@ -28,7 +28,7 @@ var readers = map[string]group{
 	},
 	"HBase wrote them": {"internal/monitor/probe", "internal/monitor/probe"},
 	"etcd or a library wrote them": {
-		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zkcli.go",
+		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
 		"internal/storage/fault/crash.go", "internal/etcd/external/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
 		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",

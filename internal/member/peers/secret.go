@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// MinSecretBytes is the minimum length of a secret.
-	MinSecretBytes = 32
+	// minSecretBytes is the minimum length of a secret.
+	minSecretBytes = 32
 	maxSecrets     = 2
 	maxFileBytes   = 4 << 10
 	advice         = "make one with `hquorum secret`, and copy it to all members"
@@ -25,7 +25,7 @@ type Secrets [][]byte
 
 // NewSecret returns a random secret as a line of text.
 func NewSecret() []byte {
-	random := make([]byte, MinSecretBytes)
+	random := make([]byte, minSecretBytes)
 	_, _ = rand.Read(random) // never fails
 	return append(base64.StdEncoding.AppendEncode(nil, random), '\n')
 }

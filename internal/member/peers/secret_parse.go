@@ -32,7 +32,7 @@ func parse(content []byte) (Secrets, error) {
 	if err != nil && wide.Match(content) {
 		return nil, errors.New("is in UTF-16 without a byte order mark: save it as UTF-8")
 	}
-	if len(content) < MinSecretBytes {
+	if len(content) < minSecretBytes {
 		return nil, tooShort(content)
 	}
 	// The whole file always counts, because existing secret files derive their keys from it.
@@ -43,7 +43,7 @@ func parse(content []byte) (Secrets, error) {
 	}
 	if old, next := cutAppended(content); next != nil {
 		secrets, _ := parse(old) // if that is no secret, then the file is a single one
-		if bare := bytes.TrimSuffix(old, []byte("\n")); len(bare) >= MinSecretBytes && len(bare) < len(old) {
+		if bare := bytes.TrimSuffix(old, []byte("\n")); len(bare) >= minSecretBytes && len(bare) < len(old) {
 			secrets = append(secrets, bare) // the line break may have been appended, too
 		}
 		return append(append(secrets, next), whole...), nil
@@ -73,7 +73,7 @@ func parseLines(lines [][]byte) (Secrets, error) {
 	}
 	secrets := slices.Clone(Secrets(lines))
 	for _, line := range lines {
-		if len(line) < MinSecretBytes {
+		if len(line) < minSecretBytes {
 			return nil, tooShort(line)
 		}
 		if line[0] == '\\' && isComment(line[1:]) {
@@ -88,13 +88,13 @@ func parseLines(lines [][]byte) (Secrets, error) {
 }
 
 func tooShort(secret []byte) error {
-	return fmt.Errorf("has a secret that is too short: %d bytes, and it needs %d", len(secret), MinSecretBytes)
+	return fmt.Errorf("has a secret that is too short: %d bytes, and it needs %d", len(secret), minSecretBytes)
 }
 
 // cutAppended splits content into an older secret and the output of NewSecret. next is nil if it has no such parts.
 func cutAppended(content []byte) (old, next []byte) {
 	at := appended.FindIndex(content)
-	if at == nil || at[0] < MinSecretBytes {
+	if at == nil || at[0] < minSecretBytes {
 		return nil, nil
 	}
 	return content[:at[0]], bytes.TrimSpace(content[at[0]:])
@@ -117,7 +117,7 @@ func isComment(line []byte) bool {
 		return false
 	}
 	return remark.Match(line) ||
-		line[0] == '#' && utf8.Valid(line) && (len(line) < MinSecretBytes || isRaw(line) || guessable(line))
+		line[0] == '#' && utf8.Valid(line) && (len(line) < minSecretBytes || isRaw(line) || guessable(line))
 }
 
 func isControl(r rune) bool { return r < ' ' && r != '\n' && r != '\t' }

@@ -86,7 +86,7 @@ func TestEverySecretCanBeChanged(t *testing.T) {
 	}
 	random := rand.NewChaCha8([32]byte{})
 	for range 3000 {
-		raw := make([]byte, MinSecretBytes)
+		raw := make([]byte, minSecretBytes)
 		_, _ = random.Read(raw)
 		files = append(files, string(raw), "#"+string(raw[1:]))
 	}
@@ -146,7 +146,7 @@ func TestWeaknesses(t *testing.T) {
 func TestRandomSecretsAreNotGuessable(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{})
 	for range 5000 {
-		raw := make([]byte, MinSecretBytes)
+		raw := make([]byte, minSecretBytes)
 		_, _ = random.Read(raw)
 		for _, s := range [][]byte{raw, base64.StdEncoding.AppendEncode(nil, raw), hex.AppendEncode(nil, raw[:16])} {
 			if guessable(s) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-var one, two = strings.Repeat("1", MinSecretBytes), strings.Repeat("2", MinSecretBytes)
+var one, two = strings.Repeat("1", minSecretBytes), strings.Repeat("2", minSecretBytes)
 
 func read(t *testing.T, content string) (Secrets, error) {
 	t.Helper()
@@ -27,7 +27,7 @@ func TestRead(t *testing.T) {
 	for content, want := range map[string][]string{
 		one:                                {one},
 		"\ufeff" + one + " \r\n\r\n" + two: {one, two},
-		"\xff\xfe" + strings.Repeat("1\x00", MinSecretBytes) + "\r\x00\n\x00": {one},
+		"\xff\xfe" + strings.Repeat("1\x00", minSecretBytes) + "\r\x00\n\x00": {one},
 		binary: {binary},
 		made:   {strings.TrimSpace(made)},
 	} {
@@ -42,8 +42,8 @@ func TestRead(t *testing.T) {
 		one[1:] + "\n":                          "too short",
 		one + "\nhunter2":                       "too short",
 		strings.Repeat(one+"\n", 3):             "too long",
-		strings.Repeat("1\x00", MinSecretBytes): "UTF-16 without a byte order mark",
-		strings.Repeat("\x001", MinSecretBytes): "UTF-16 without a byte order mark",
+		strings.Repeat("1\x00", minSecretBytes): "UTF-16 without a byte order mark",
+		strings.Repeat("\x001", minSecretBytes): "UTF-16 without a byte order mark",
 		strings.Repeat(one, 200):                "too long",
 	} {
 		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
@@ -75,7 +75,7 @@ func TestTrust(t *testing.T) {
 	files := []string{one, one + " " + two, two + " " + one, two}
 	for _, a := range files {
 		for _, b := range files {
-			want := a == b || len(a)+len(b) > 2*MinSecretBytes
+			want := a == b || len(a)+len(b) > 2*minSecretBytes
 			if err := verify(certify(a), certify(b), "10.0.0.1"); (err == nil) != want {
 				t.Errorf("%s trusts %s: %v, want %v", b, a, err, want)
 			}

@@ -35,10 +35,10 @@ type Client struct {
 const (
 	// CallTimeout is how long a member has to answer.
 	CallTimeout = 2 * time.Second
-	// GreetingPath is the endpoint at which a server describes itself.
-	GreetingPath = "/hquorum/greeting"
-	// FromHeader carries Client.From.
-	FromHeader     = "X-Hquorum-From"
+	// greetingPath is the endpoint at which a server describes itself.
+	greetingPath = "/hquorum/greeting"
+	// fromHeader carries Client.From.
+	fromHeader     = "X-Hquorum-From"
 	maxAnswerBytes = 1 << 20
 	maxLineBytes   = 300
 )
@@ -71,7 +71,7 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set(FromHeader, p.From)
+	req.Header.Set(fromHeader, p.From)
 	dialer.KeepResolved(req.URL.Host)
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string,
@@ -100,7 +100,7 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 // Greet asks the server at a peer URL who it is.
 func (p *Client) Greet(ctx context.Context, url string) bootstrap.Reply {
 	g, began := &bootstrap.Greeting{}, time.Now()
-	_, err := p.Call(ctx, http.MethodGet, url+GreetingPath, nil, g)
+	_, err := p.Call(ctx, http.MethodGet, url+greetingPath, nil, g)
 	if err != nil {
 		return bootstrap.Reply{Address: bootstrap.Address(url), Failure: p.Explain(err), Absent: absent(err),
 			Refused: errors.Is(err, syscall.ECONNREFUSED)}

@@ -42,8 +42,8 @@ type Port struct {
 	running  sync.WaitGroup
 }
 
-// Listen opens the port. A connection goes to Relay if its TLS hello asks for the application protocol relayProtocol.
-func Listen(address, relayProtocol string) (*Port, error) {
+// listen opens the port. A connection goes to Relay if its TLS hello asks for the application protocol relayProtocol.
+func listen(address, relayProtocol string) (*Port, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 )
 
 func TestRoutes(t *testing.T) {
-	p, err := Listen("127.0.0.1:0", "relay/")
+	p, err := listen("127.0.0.1:0", "relay/")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func NewServer(c ServerConfig) (_ *Server, err error) {
 	if s.members, err = s.relayMembers(); err != nil {
 		return nil, fmt.Errorf("%w: TLS between members: %w", fault.ErrCluster, err)
 	}
-	if s.port, err = Listen(c.Place.Listen.Host, relay.Protocol); err != nil {
+	if s.port, err = listen(c.Place.Listen.Host, relay.Protocol); err != nil {
 		return nil, listenError(c.Place.Listen.Host, err)
 	}
 	s.http = &http.Server{
@@ -104,8 +104,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch e := s.etcd.Load(); {
 	case r.TLS == nil && !s.takesPlain():
 		http.Error(w, "this peer port requires TLS", http.StatusUpgradeRequired)
-	case r.URL.Path == GreetingPath:
-		s.noteReached(r.Header.Get(FromHeader))
+	case r.URL.Path == greetingPath:
+		s.noteReached(r.Header.Get(fromHeader))
 		_ = json.NewEncoder(w).Encode(s.config.Greeting()) // the caller may have gone
 	case e == nil:
 		s.noteCaller(r, "")

@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/jute"
 )
 
-// ErrLoginRefused means that a server has rejected the login.
-var ErrLoginRefused = errors.New("the ensemble refuses the login (SASL) of its members")
+// errLoginRefused means that a server has rejected the login.
+var errLoginRefused = errors.New("the ensemble refuses the login (SASL) of its members")
 
 // LoginDialer is an ensemble.Dialer that logs in on each connection.
 type LoginDialer struct {
@@ -74,9 +74,9 @@ func (d LoginDialer) login(ctx context.Context, conn net.Conn, host string) erro
 		magic, status, token := in.Long(), in.Int(), in.Buffer()
 		switch {
 		case in.Err() != nil:
-			return fmt.Errorf("%w: %w", ErrLoginRefused, in.Err()) // a server that expects no login also hangs up
+			return fmt.Errorf("%w: %w", errLoginRefused, in.Err()) // a server that expects no login also hangs up
 		case magic != stepMagic || status == stepRefused:
-			return fmt.Errorf("%w: its log says why", ErrLoginRefused)
+			return fmt.Errorf("%w: its log says why", errLoginRefused)
 		case done && status == stepDone:
 			return nil
 		}
@@ -84,7 +84,7 @@ func (d LoginDialer) login(ctx context.Context, conn net.Conn, host string) erro
 			if done && answer == nil {
 				return nil
 			}
-			return fmt.Errorf("%w: it ended before the server had proved its identity", ErrLoginRefused)
+			return fmt.Errorf("%w: it ended before the server had proved its identity", errLoginRefused)
 		}
 	}
 	return err
