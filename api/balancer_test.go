@@ -15,7 +15,7 @@ import (
 
 // sized is a lookout.Census that knows only how many members there are.
 type sized struct {
-	monitor.Census
+	monitor.PeerStatus
 	members int
 }
 
@@ -29,10 +29,10 @@ func (sized) MemberName(string) string { return "" }
 
 // threeProcesses returns the APIs of processes that started a minute apart, and a function that gives all an event.
 func threeProcesses(members int) (handlers []http.Handler, happen func(name string)) {
-	var all []*monitor.Lookout
+	var all []*monitor.Monitor
 	for i := range 3 {
 		now := func() time.Time { return time.Date(2026, 3, 1, 12, i, 0, 0, time.UTC) }
-		l := monitor.New(monitor.Options{Quorum: furnished(), Census: sized{members: members}, Now: now})
+		l := monitor.New(monitor.Options{Quorum: furnished(), PeerStatus: sized{members: members}, Now: now})
 		all, handlers = append(all, l), append(handlers, Handler((*front.Lookout)(l), Options{}))
 	}
 	return handlers, func(name string) {
@@ -72,9 +72,9 @@ func TestAnotherMemberRepeatsNoEvent(t *testing.T) {
 }
 
 func TestMembersThatStartTogetherKnowTheirOwnIDs(t *testing.T) {
-	start := func(name string, at time.Time) *monitor.Lookout {
+	start := func(name string, at time.Time) *monitor.Monitor {
 		now := func() time.Time { return at }
-		l := monitor.New(monitor.Options{Quorum: furnished(), Census: sized{members: 3}, Instance: name, Now: now})
+		l := monitor.New(monitor.Options{Quorum: furnished(), PeerStatus: sized{members: 3}, Instance: name, Now: now})
 		for range 100 {
 			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase"})
 		}

@@ -89,7 +89,7 @@ func (r *reader) table() string {
 }
 
 // serveEvents serves q's clusters; tables are told in their order.
-func serveEvents(t *testing.T, q *sourcetest.Quorum, o Options) (base string, l *monitor.Lookout) {
+func serveEvents(t *testing.T, q *sourcetest.Quorum, o Options) (base string, l *monitor.Monitor) {
 	t.Helper()
 	l = told(q, "/hbase", "/a/b")
 	server := httptest.NewServer(Handler((*front.Lookout)(l), o))

@@ -27,18 +27,18 @@ type Options struct {
 
 // service is what the operations share.
 type service struct {
-	l       *monitor.Lookout
+	l       *monitor.Monitor
 	life    context.Context
-	streams chan struct{}  // as full as there are streams
-	atlas   *regions.Atlas // nil: no look-ups
+	streams chan struct{} // as full as there are streams
+	atlas   *regions.Pool // nil: no look-ups
 }
 
 // Handler serves /v1 from a lookout. It has no login, and hides what ACLs protect. Behind a login of your own, pass
 // from.Unrestricted(). From now on, the lookout checks HBase's servers.
 func Handler(from *front.Lookout, o Options) http.Handler {
-	l := (*monitor.Lookout)(from).Public()
+	l := (*monitor.Monitor)(from).Public()
 	s := &service{l: l, life: o.Context, streams: make(chan struct{}, cmp.Or(max(o.Streams, 0), 256))}
-	s.atlas = l.Atlas()
+	s.atlas = l.Locators()
 	l.WantVerdict()
 	if s.life == nil {
 		s.life = context.Background()

@@ -21,7 +21,7 @@ var (
 )
 
 // told knows a quorum without following it: nothing happens but what the test does.
-func told(q *sourcetest.Quorum, parents ...string) *monitor.Lookout {
+func told(q *sourcetest.Quorum, parents ...string) *monitor.Monitor {
 	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
 	q.Tell(l.Model())
 	return l

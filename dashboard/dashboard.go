@@ -28,6 +28,6 @@ type Options struct {
 // Handler returns the dashboard of l. It has no login, and hides what ACLs protect. Behind a login of your own, pass
 // l.Unrestricted(). From now on, l checks HBase's servers.
 func Handler(l *lookout.Lookout, o Options) http.Handler {
-	(*monitor.Lookout)(l).WantVerdict()
-	return dashboard.Handler((*monitor.Lookout)(l), dashboard.Options{Log: o.Log})
+	(*monitor.Monitor)(l).WantVerdict()
+	return dashboard.Handler((*monitor.Monitor)(l), dashboard.Options{Log: o.Log})
 }

@@ -85,7 +85,7 @@ func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
 func TestChecksKnowWhereServersConnectFrom(t *testing.T) {
 	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
 	run(t, l)
-	got := monitor.HBaseOptions{}.Origins(t.Context(), (*monitor.Lookout)(l))
+	got := monitor.HBaseOptions{}.Origins(t.Context(), (*monitor.Monitor)(l))
 	if len(got) < 3 {
 		t.Errorf("got the addresses %v; want those of the master and both region servers", got)
 	}

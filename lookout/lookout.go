@@ -52,7 +52,7 @@ const (
 var ErrAway = monitor.ErrAway
 
 // Lookout follows a quorum. Create it with New.
-type Lookout monitor.Lookout
+type Lookout monitor.Monitor
 
 // New returns a Lookout that has seen nothing yet. Call Run to start it.
 func New(o Options) *Lookout {
@@ -66,12 +66,12 @@ func New(o Options) *Lookout {
 	return (*Lookout)(l)
 }
 
-func (l *Lookout) engine() *monitor.Lookout { return (*monitor.Lookout)(l) }
+func (l *Lookout) engine() *monitor.Monitor { return (*monitor.Monitor)(l) }
 
 // Run follows the quorum, and reconnects after each outage. When ctx ends, it waits for its goroutines and returns
 // ctx's error. Only one call may run at a time.
 func (l *Lookout) Run(ctx context.Context) error {
-	lookups := l.engine().Atlas()
+	lookups := l.engine().Locators()
 	lookups.Reopen()
 	defer lookups.Close()
 	return l.engine().Run(ctx)

@@ -195,7 +195,7 @@ func TestSwitchToSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := stranger.Greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
-		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Greeting, r.Failure)
+		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Handshake, r.Failure)
 	}
 }
 

@@ -58,8 +58,8 @@ func TestClusterTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := p.Greet(t.Context(), url); r.Greeting != nil {
-			t.Errorf("%s is greeted with %+v, want a refusal", name, r.Greeting)
+		if r := p.Greet(t.Context(), url); r.Handshake != nil {
+			t.Errorf("%s is greeted with %+v, want a refusal", name, r.Handshake)
 		}
 		// What a member sends others, and asks of them.
 		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members",
@@ -75,7 +75,7 @@ func TestClusterTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := known.Greet(t.Context(), url); r.Greeting == nil {
+	if r := known.Greet(t.Context(), url); r.Handshake == nil {
 		t.Errorf("the port %s to a member, want a greeting", r.Failure)
 	}
 }

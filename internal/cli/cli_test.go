@@ -31,7 +31,7 @@ import (
 var update = flag.Bool("update", false, "write testdata/*.golden")
 
 // serve gives the URL of a /v1 over a quorum, and what it looks at.
-func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Lookout) {
+func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Monitor) {
 	t.Helper()
 	l := monitor.New(monitor.Options{Quorum: q, Now: func() time.Time { return noon }})
 	ctx, stop := context.WithCancel(context.Background())
@@ -52,7 +52,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Lookout) {
 			t.Fatal(err)
 		}
 	}
-	l.Reexamine() // the first examination publishes events, which must not fall between two commands
+	l.Reevaluate() // the first examination publishes events, which must not fall between two commands
 	return server.URL, l
 }
 

@@ -27,13 +27,13 @@ func calledBy(command string) probe.Wanted {
 }
 
 // call calls the wanted HBase servers once, and passes their answers to the lookout.
-func (o *options) call(ctx context.Context, l *monitor.Lookout, wanted probe.Wanted) {
+func (o *options) call(ctx context.Context, l *monitor.Monitor, wanted probe.Wanted) {
 	if wanted == nil || o.hbase == nil || !o.hbase.checks {
 		return
 	}
 	probe.New(probe.Options{
 		Model: l.Model(), Parent: o.cluster, Named: o.named(), RPC: o.hbase.Options(zerolog.Nop()),
-		Counters: o.hbase.counters, Changed: l.Reexamine,
+		Counters: o.hbase.counters, Changed: l.Reevaluate,
 	}).Once(ctx, o.timeout, wanted)
 }
 
@@ -46,7 +46,7 @@ func (o *options) named() []string {
 }
 
 // caller returns a function for regions.Options.Call.
-func (o *options) caller(l *monitor.Lookout) func(context.Context, []payload.ServerName) {
+func (o *options) caller(l *monitor.Monitor) func(context.Context, []payload.ServerName) {
 	return func(ctx context.Context, servers []payload.ServerName) {
 		o.call(ctx, l, func(s payload.ServerName, _ bool) bool { return slices.Contains(servers, s) })
 	}

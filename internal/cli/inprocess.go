@@ -80,12 +80,12 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 
 // serveAPI runs l, and returns a client of an API that this process serves from it. If lookups is nil, the API does not
 // call HBase's servers.
-func serveAPI(ctx context.Context, l *monitor.Lookout, lookups *regions.Atlas) *apiClient {
+func serveAPI(ctx context.Context, l *monitor.Monitor, lookups *regions.Pool) *apiClient {
 	// Run ends with the client, not with ctx, so that requests in progress can finish.
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var looking sync.WaitGroup
 	looking.Go(func() { _ = l.Run(running) })
-	l.UseAtlas(lookups)
+	l.UseLocators(lookups)
 	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
@@ -131,7 +131,7 @@ func (r *recorder) Write(b []byte) (int, error) { return r.body.Write(b) }
 func (r *recorder) WriteHeader(status int) { r.status = status }
 
 // await waits until the lookout has loaded the tree, or until ctx ends.
-func (a *apiClient) await(ctx context.Context, l *monitor.Lookout) error {
+func (a *apiClient) await(ctx context.Context, l *monitor.Monitor) error {
 	changes := l.Changes()
 	for {
 		if l.State().Phase == monitor.Watching {

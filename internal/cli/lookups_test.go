@@ -23,7 +23,7 @@ func lookups(t *testing.T, change func(*sourcetest.Quorum)) string {
 	change(q)
 	_, l := serve(t, q)
 	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away})
-	l.UseAtlas(a)
+	l.UseLocators(a)
 	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{}))
 	t.Cleanup(func() {
 		server.Close()

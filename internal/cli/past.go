@@ -78,7 +78,7 @@ func (f *Files) explain(err error) error {
 }
 
 // Watch returns a lookout that shows the moment of o once it runs.
-func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*monitor.Lookout, error) {
+func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*monitor.Monitor, error) {
 	quorum, err := replay.New(o)
 	if err != nil {
 		return nil, f.explain(err)

@@ -44,7 +44,7 @@ func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
 		}
 		groups[at] = append(groups[at], j.zk[i])
 	}
-	return doctor.ExamineMembers(&membership.Membership{Apart: groups}, time.Now())
+	return doctor.EvaluateMembers(&membership.Membership{Apart: groups}, time.Now())
 }
 
 // apart reports whether two sessions are known to be with different quorums. After a sync, no server of a quorum is

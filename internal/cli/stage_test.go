@@ -38,7 +38,7 @@ import (
 type stage struct {
 	*sourcetest.Quorum
 	t        *testing.T
-	l        *monitor.Lookout
+	l        *monitor.Monitor
 	client   *apiClient
 	metrics  *prometheus.Registry
 	alerts   []*alert
@@ -58,7 +58,7 @@ type process struct {
 	session hbasemodel.Session
 }
 
-// census is a monitor.Census whose members have no clients.
+// census is a monitor.PeerStatus whose members have no clients.
 type census struct {
 	mu sync.Mutex
 	m  membership.Membership
@@ -127,7 +127,7 @@ func stageAfter(t *testing.T, steps, silence []string) *stage {
 	for _, line := range append([]string{"members"}, steps...) {
 		s.step(line)
 	}
-	s.l = monitor.New(monitor.Options{Quorum: s, Census: &s.census, Now: s.now, Silence: silence})
+	s.l = monitor.New(monitor.Options{Quorum: s, PeerStatus: &s.census, Now: s.now, Silence: silence})
 	s.client = serveAPI(t.Context(), s.l, nil)
 	s.client.patience = time.Second
 	t.Cleanup(s.client.close)
@@ -159,7 +159,7 @@ func (s *stage) wait(d time.Duration) {
 		s.answer()
 		time.Sleep(time.Second)
 		synctest.Wait()
-		s.l.Reexamine()
+		s.l.Reevaluate()
 		s.scrape()
 		if !s.now().Before(end) {
 			return

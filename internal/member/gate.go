@@ -28,7 +28,7 @@ type gate struct {
 }
 
 type heard struct {
-	greeting *bootstrap.Greeting
+	greeting *bootstrap.Handshake
 	until    time.Time
 }
 
@@ -56,7 +56,7 @@ func (g *gate) hurry() {
 	}
 }
 
-func (g *gate) greet(ctx context.Context, url string) *bootstrap.Greeting {
+func (g *gate) greet(ctx context.Context, url string) *bootstrap.Handshake {
 	g.mu.Lock()
 	known := g.heard[url]
 	g.mu.Unlock()
@@ -64,7 +64,7 @@ func (g *gate) greet(ctx context.Context, url string) *bootstrap.Greeting {
 		return known.greeting
 	}
 	reply := g.member.peers.Greet(context.WithoutCancel(ctx), url)
-	if known = (heard{reply.Greeting, time.Now().Add(verdictLife)}); reply.Greeting == nil && !reply.Absent {
+	if known = (heard{reply.Handshake, time.Now().Add(verdictLife)}); reply.Handshake == nil && !reply.Absent {
 		known.until = time.Now().Add(silenceLife)
 	}
 	g.mu.Lock()

@@ -13,7 +13,7 @@ import (
 
 // hold sets the greeting that the server sends while etcd is not running. An empty server gets a new ID each time.
 func (m *member) hold() {
-	g := &bootstrap.Greeting{
+	g := &bootstrap.Handshake{
 		Name: m.own.Name, URL: m.own.Advertise[0].String(), Etcd: version.Version, ID: newMemberID(),
 		List: m.own.Addresses(), Certified: true,
 		Process: m.process, Former: m.data == nil && (m.retired != nil || m.Dir.HadData()),
@@ -34,7 +34,7 @@ func (m *member) claim(runs bool) {
 }
 
 // Greeting implements PolledQuorum.
-func (m *member) Greeting() *bootstrap.Greeting {
+func (m *member) Greeting() *bootstrap.Handshake {
 	g := *m.stored.Load()
 	e := m.etcd.Load()
 	if e == nil {
@@ -72,7 +72,7 @@ func (m *member) Leader() string { return m.etcd.Load().Leader() }
 func (m *member) CalledBy(url string) bool { return m.port.CalledBy(url) }
 
 // GreetOthers implements PolledQuorum. It also greets the servers of other quorums that have called lately.
-func (m *member) GreetOthers(ctx context.Context, self *bootstrap.Greeting) []bootstrap.Reply {
+func (m *member) GreetOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
 	others := m.peers.GreetAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
 	if ctx.Err() == nil {
 		m.serving(m.Greeting(), others) // after a pause, self may lack the very writes that the others have lost
@@ -82,7 +82,7 @@ func (m *member) GreetOthers(ctx context.Context, self *bootstrap.Greeting) []bo
 
 // greetAtStart greets the others. If the quorum already includes a majority of the list, it waits only briefly for a
 // machine that is down. A member with retired data cannot start without their answers, so it waits longer.
-func (m *member) greetAtStart(ctx context.Context, self *bootstrap.Greeting) []bootstrap.Reply {
+func (m *member) greetAtStart(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
 	if self.HasMajorityOf(self.List) && m.retired == nil {
 		var cancel context.CancelFunc
 		ctx, cancel = dialer.WithTimeout(ctx, 3*greetInterval)
@@ -92,7 +92,7 @@ func (m *member) greetAtStart(ctx context.Context, self *bootstrap.Greeting) []b
 }
 
 // callers returns the peer URLs of the servers outside the list that have called this empty server as a member.
-func (m *member) callers(self *bootstrap.Greeting) []string {
+func (m *member) callers(self *bootstrap.Handshake) []string {
 	since := time.Now().Add(-callerTimeout)
 	if len(self.List) == 1 { // nothing else could ever reveal that it was a member
 		since = time.Time{}
@@ -104,7 +104,7 @@ func (m *member) callers(self *bootstrap.Greeting) []string {
 
 // othersOf returns one peer URL for each other server: the members in self, the configured servers, and those in
 // more. A member of several that has a new address also greets its former one.
-func (m *member) othersOf(self *bootstrap.Greeting, more ...string) []string {
+func (m *member) othersOf(self *bootstrap.Handshake, more ...string) []string {
 	var urls []string
 	for _, known := range self.Members {
 		if known.ID != self.ID || len(self.Members) > 1 && !self.Seated() {

@@ -64,7 +64,7 @@ func (m *member) replace(ctx context.Context) (state, error) {
 	if why.Removed && m.Waiting == nil { // nobody would learn why it waits
 		return nil, m.removedError()
 	}
-	err := m.await(ctx, func(self *bootstrap.Greeting, others []bootstrap.Reply) string {
+	err := m.await(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) string {
 		reason := bootstrap.Replaceable(self, others, why)
 		if m.damaged {
 			reason = cmp.Or(m.Dir.WornOut(), reason)
@@ -155,7 +155,7 @@ func (m *member) start(context.Context) (state, error) {
 func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	e, began := m.etcd.Load(), time.Now()
 	var s bootstrap.Standing
-	gaveUp, err := m.whileUnready(ctx, func(self *bootstrap.Greeting, others []bootstrap.Reply) (giveUp bool) {
+	gaveUp, err := m.whileUnready(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) (giveUp bool) {
 		if m.data != nil {
 			if s = m.standing(self, others); s != (bootstrap.Standing{}) {
 				return true
@@ -185,7 +185,7 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 }
 
 // serving acts on a round of greetings while the member serves.
-func (m *member) serving(self *bootstrap.Greeting, others []bootstrap.Reply) {
+func (m *member) serving(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	var end error
 	s := bootstrap.Judge(self, others)
 	if reason := cmp.Or(bootstrap.Yield(self, others), s.Wait); reason != "" {

@@ -25,7 +25,7 @@ const callerTimeout = 10 * time.Second
 type member struct {
 	Config
 	own       peers.Place
-	process   string // see bootstrap.Greeting
+	process   string // see bootstrap.Handshake
 	checker   *integrityChecker
 	waiting   waiting
 	disk      *fsyncMeter   // of the data directory
@@ -45,12 +45,12 @@ type member struct {
 	failures  int                   // failed starts of an empty etcd
 	changes   *Reconfig
 
-	stored  atomic.Pointer[bootstrap.Greeting] // the greeting while etcd is not running
-	etcd    atomic.Pointer[embedded.Server]    // nil while etcd is not running
-	past    atomic.Pointer[generationTracker]  // of etcd
-	served  atomic.Bool                        // etcd has had a leader
-	yielded fault.Latest                       // why this member has stopped its etcd
-	foreign fault.Latest                       // which servers have the data of another quorum
+	stored  atomic.Pointer[bootstrap.Handshake] // the greeting while etcd is not running
+	etcd    atomic.Pointer[embedded.Server]     // nil while etcd is not running
+	past    atomic.Pointer[generationTracker]   // of etcd
+	served  atomic.Bool                         // etcd has had a leader
+	yielded fault.Latest                        // why this member has stopped its etcd
+	foreign fault.Latest                        // which servers have the data of another quorum
 }
 
 // examine checks the data, and discards data that is not worth keeping: see datadir.Summary.

@@ -20,13 +20,13 @@ const refuses = "refuses connections"
 // PolledQuorum is a quorum with an embedded etcd, as one of its members sees it.
 type PolledQuorum interface {
 	// Greeting returns this member's own greeting.
-	Greeting() *bootstrap.Greeting
+	Greeting() *bootstrap.Handshake
 	// Leader returns the leader's ID, or "".
 	Leader() string
 	// CalledBy reports whether the server at a peer URL has reached this process.
 	CalledBy(url string) bool
 	// GreetOthers greets all other servers once.
-	GreetOthers(ctx context.Context, self *bootstrap.Greeting) []bootstrap.Reply
+	GreetOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply
 	// DiskDelays returns for how long this member's disk has been slow lately.
 	DiskDelays() time.Duration
 	// Resign makes this member hand leadership over soon, if it leads.
@@ -72,7 +72,7 @@ func (p *Poller) Greet(ctx context.Context) {
 		i := slices.IndexFunc(self.Members, func(m bootstrap.Member) bool { return m.At(r.Address) })
 		now := PeerState{Since: began, Problem: r.NotIn(self.Quorum)}
 		switch {
-		case i < 0 && r.Greeting != nil:
+		case i < 0 && r.Handshake != nil:
 			continue
 		case i < 0: // it is listed, and has not joined
 			p.note(r.Address, "", now)
@@ -82,7 +82,7 @@ func (p *Poller) Greet(ctx context.Context) {
 		case now.Problem == "" && r.ID != self.Members[i].ID:
 			now.Problem = "answers with the data of another member (ID " + r.ID + ")"
 		case now.Problem == "":
-			now.Greeting = r.Greeting
+			now.Greeting = r.Handshake
 		}
 		p.note(r.Address, self.Members[i].Name, now)
 	}
@@ -96,8 +96,8 @@ func (p *Poller) Retired() (all []PeerState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, r := range p.greeted {
-		if r.Greeting != nil && r.Former {
-			all = append(all, PeerState{Member: bootstrap.Member{Name: r.Name}, Greeting: r.Greeting})
+		if r.Handshake != nil && r.Former {
+			all = append(all, PeerState{Member: bootstrap.Member{Name: r.Name}, Greeting: r.Handshake})
 		}
 	}
 	return all

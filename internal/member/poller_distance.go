@@ -14,7 +14,7 @@ func (p *Poller) Distance() time.Duration { return time.Duration(p.distance.Load
 
 // measure takes a round of greetings into account. The fastest round counts, because load only ever adds time. It ages
 // within minutes, so that a network may become slower.
-func (p *Poller) measure(self *bootstrap.Greeting, others []bootstrap.Reply) {
+func (p *Poller) measure(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	var trips []time.Duration
 	for _, r := range others {
 		if r.NotIn(self.Quorum) == "" {

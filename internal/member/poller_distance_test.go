@@ -24,10 +24,10 @@ func TestDistance(t *testing.T) {
 	} {
 		var p Poller
 		for _, trips := range c.rounds {
-			self := &bootstrap.Greeting{Quorum: "q", Members: make([]bootstrap.Member, len(trips)+1)}
+			self := &bootstrap.Handshake{Quorum: "q", Members: make([]bootstrap.Member, len(trips)+1)}
 			var others []bootstrap.Reply
 			for _, took := range trips {
-				r := bootstrap.Reply{Greeting: self, Took: took}
+				r := bootstrap.Reply{Handshake: self, Took: took}
 				if took == silent {
 					r = bootstrap.Reply{Failure: "does not answer"}
 				}

@@ -16,7 +16,7 @@ type flush struct {
 	at   time.Time
 }
 
-// Flush returns the latest bootstrap.Greeting.QuorumFlush, or 0 if no recent round had one. It is quick.
+// Flush returns the latest bootstrap.Handshake.QuorumFlush, or 0 if no recent round had one. It is quick.
 func (p *Poller) Flush() time.Duration {
 	if f := p.flush.Load(); f != nil && time.Since(f.at) < flushMemory {
 		return f.took

@@ -19,7 +19,7 @@ type PeerState struct {
 	Problem string
 	Since   time.Time
 	// Greeting is nil unless the member is present, and has a peer port.
-	Greeting *bootstrap.Greeting
+	Greeting *bootstrap.Handshake
 	// Open means that the quorum is switching to a member list, and still reaches this member without TLS.
 	Open bool
 }
@@ -49,6 +49,6 @@ func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 
 // Judge returns the member's condition, given its last report or nil.
 func (m PeerState) Judge(r *memberstatus.Report) membership.Condition {
-	g := cmp.Or(m.Greeting, &bootstrap.Greeting{})
+	g := cmp.Or(m.Greeting, &bootstrap.Handshake{})
 	return memberstatus.Evaluate(memberstatus.Evidence{Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r})
 }

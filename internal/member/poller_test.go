@@ -18,18 +18,18 @@ func (greeted) Leader() string            { return "a" }
 func (greeted) DiskDelays() time.Duration { return 0 }
 func (greeted) Resign()                   {}
 
-func (greeted) Greeting() *bootstrap.Greeting {
-	g := &bootstrap.Greeting{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}
+func (greeted) Greeting() *bootstrap.Handshake {
+	g := &bootstrap.Handshake{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}
 	for _, id := range []string{"a", "b", "c"} {
 		g.Members = append(g.Members, bootstrap.Member{ID: id, Name: id, URLs: []string{"https://" + id + ":1"}})
 	}
 	return g
 }
 
-func (greeted) GreetOthers(_ context.Context, self *bootstrap.Greeting) []bootstrap.Reply {
+func (greeted) GreetOthers(_ context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
 	b := *self
 	b.ID, b.Runs = "b", true
-	return []bootstrap.Reply{{Address: "b:1", Greeting: &b}, {Address: "c:1", Greeting: &b}}
+	return []bootstrap.Reply{{Address: "b:1", Handshake: &b}, {Address: "c:1", Handshake: &b}}
 }
 
 func TestCloneAndLists(t *testing.T) {

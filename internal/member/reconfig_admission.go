@@ -20,7 +20,7 @@ import (
 const AdmissionPath = "/hquorum/admission"
 
 // askToJoin asks the sponsor to add the server self. It returns "" on success, and otherwise the reason.
-func askToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Greeting, sponsor bootstrap.Reply) string {
+func askToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Handshake, sponsor bootstrap.Reply) string {
 	query := url.Values{"url": {self.URL}, "id": {self.ID}}.Encode()
 	_, err := peers.Call(ctx, http.MethodPost, "https://"+sponsor.Address+AdmissionPath+"?"+query, nil, &struct{}{})
 	if err == nil {
@@ -63,12 +63,12 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 	self, address := c.Greeting(), bootstrap.Address(peerURL)
 	empty := c.Peers.Greet(ctx, peerURL)
 	switch {
-	case empty.Greeting == nil:
+	case empty.Handshake == nil:
 		return fmt.Errorf("seen from there, %s %s", address, empty.Failure)
 	case empty.ID != hexID || empty.Quorum != "":
 		return fmt.Errorf("another server answers at %s: check the list, and this server's --name", address)
 	}
-	former, refusal := bootstrap.Admit(self, empty.Greeting, c.greetUnlisted(ctx, self, empty.List),
+	former, refusal := bootstrap.Admit(self, empty.Handshake, c.greetUnlisted(ctx, self, empty.List),
 		peers.ThisMachine().Among)
 	if refusal != "" {
 		return errors.New(refusal)
@@ -101,7 +101,7 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 }
 
 // greetUnlisted greets the members and the listed servers that another list leaves out.
-func (c *Reconfig) greetUnlisted(ctx context.Context, self *bootstrap.Greeting, list []string) []bootstrap.Reply {
+func (c *Reconfig) greetUnlisted(ctx context.Context, self *bootstrap.Handshake, list []string) []bootstrap.Reply {
 	urls := c.Own.Others()
 	for _, m := range self.Members {
 		urls = append(urls, m.URLs[0])

@@ -32,7 +32,7 @@ const retryInterval = 250 * time.Millisecond
 type Reconfig struct {
 	Server *embedded.Server
 	// Peers, Own and Greeting are zero for a server that is alone.
-	Greeting func() *bootstrap.Greeting
+	Greeting func() *bootstrap.Handshake
 	Peers    *transport.Client
 	Own      peers.Place
 	Log      zerolog.Logger

@@ -69,7 +69,7 @@ func (c *Reconfig) othersHaveTLS(ctx context.Context) error {
 		if m.ID == c.Server.ID() || !m.Plain() {
 			continue
 		}
-		if c.Peers.Greet(ctx, "https://"+bootstrap.Address(m.URLs[0])).Greeting == nil {
+		if c.Peers.Greet(ctx, "https://"+bootstrap.Address(m.URLs[0])).Handshake == nil {
 			return fmt.Errorf("the peer port is not encrypted until %s runs with --members and the secret, too", m.Name)
 		}
 	}

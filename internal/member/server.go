@@ -123,7 +123,7 @@ func (s *Server) Members() []PeerState {
 	if s.member != nil {
 		return s.Poller.Members()
 	}
-	self := &bootstrap.Greeting{Etcd: version.Version}
+	self := &bootstrap.Handshake{Etcd: version.Version}
 	return []PeerState{{Member: s.Etcd.Members()[0], Self: true, Leader: s.Etcd.Leads(), Greeting: self}}
 }
 

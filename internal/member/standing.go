@@ -15,7 +15,7 @@ import (
 const turnPatience = 10 * time.Second
 
 // standing judges the member's data by a round of greetings, while it does not serve.
-func (m *member) standing(self *bootstrap.Greeting, others []bootstrap.Reply) bootstrap.Standing {
+func (m *member) standing(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.Standing {
 	s := bootstrap.Judge(self, others)
 	if s != (bootstrap.Standing{}) {
 		return s

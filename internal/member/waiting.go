@@ -52,7 +52,7 @@ func (w *waiting) pause(ctx context.Context) error {
 }
 
 // await greets the others repeatedly until judge returns no reason to wait.
-func (m *member) await(ctx context.Context, judge func(*bootstrap.Greeting, []bootstrap.Reply) string) error {
+func (m *member) await(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) string) error {
 	for {
 		self := m.Greeting()
 		others := m.greetAtStart(ctx, self)
@@ -68,7 +68,7 @@ func (m *member) await(ctx context.Context, judge func(*bootstrap.Greeting, []bo
 }
 
 // whileUnready waits until etcd serves. Meanwhile it passes each round of greetings to judge, which may give up.
-func (m *member) whileUnready(ctx context.Context, judge func(*bootstrap.Greeting, []bootstrap.Reply) (giveUp bool),
+func (m *member) whileUnready(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) (giveUp bool),
 ) (gaveUp bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var greeting sync.WaitGroup

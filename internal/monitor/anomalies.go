@@ -16,7 +16,7 @@ type assessment struct {
 	doctor.Anomalies
 	evidence  doctor.Verdict // the result of gather
 	course    course
-	announced []doctor.Anomaly // see Lookout.announce
+	announced []doctor.Anomaly // see Monitor.announce
 
 	// Only a view of the past has these.
 	outline   outline
@@ -38,7 +38,7 @@ func unexamined(parent string) *assessment {
 // just now it is done at once, which takes a second at most. What is handed out is
 // shared by all readers. Ended includes the problems of the quorum itself.
 // The error is hbasemodel.ErrNoCluster.
-func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
+func (l *Monitor) Anomalies(parent string) (*doctor.Anomalies, error) {
 	a, err := l.assess(parent)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (l *Lookout) Anomalies(parent string) (*doctor.Anomalies, error) {
 }
 
 // assess is Anomalies, but hides nothing of a cluster that the reader of l can see.
-func (l *Lookout) assess(parent string) (*assessment, error) {
+func (l *Monitor) assess(parent string) (*assessment, error) {
 	if _, err := l.model.Cluster(parent); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (l *Lookout) assess(parent string) (*assessment, error) {
 }
 
 // aged withdraws stored evidence while the quorum is away, or a part of hquorum that renews it has failed.
-func (l *Lookout) aged(v doctor.Verdict) doctor.Verdict {
+func (l *Monitor) aged(v doctor.Verdict) doctor.Verdict {
 	if state := l.State(); state.Phase == Gone || state.Stale {
 		v.Stale, v.Unchecked, v.Headline, v.Regions = state.Phase == Gone, state.Problem, v.Text, nil
 	}
@@ -93,7 +93,7 @@ func (a *assessment) same(b *assessment) bool {
 }
 
 // report adds events of anomalies to those of the cluster.
-func (l *Lookout) report(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
+func (l *Monitor) report(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
 	for _, a := range anomalies {
 		l.quoted.add(a)
 		l.model.Report(hbasemodel.Event{

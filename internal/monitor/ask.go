@@ -18,7 +18,7 @@ var ErrAway = errors.New("the quorum is away")
 // Sessions asks for the quorum's sessions. Where the quorum does not tell them
 // that is no error. The error matches ErrAway, or says why the quorum could not
 // answer; so do those of Watches, Traffic and About.
-func (l *Lookout) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
+func (l *Monitor) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 	rows, told, err := ask(ctx, l, l.o.Quorum.Sessions)
 	if err != nil {
 		return nil, err
@@ -26,8 +26,8 @@ func (l *Lookout) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 	if rows == nil {
 		rows = []*hbasemodel.Session{}
 	}
-	if l.o.Census != nil {
-		told.Missing = l.o.Census.AddSessions(ctx, rows)
+	if l.o.PeerStatus != nil {
+		told.Missing = l.o.PeerStatus.AddSessions(ctx, rows)
 	}
 	l.model.Roles(rows)
 	rights := l.survey(ctx)
@@ -40,7 +40,7 @@ func (l *Lookout) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 
 // Origins returns the host:port from which the sessions of HBase's servers connect, if the quorum tells them apart
 // from Sessions.
-func (l *Lookout) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
+func (l *Monitor) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
 	teller, ok := l.o.Quorum.(interface {
 		Origins(context.Context) (map[hbasemodel.SessionID]string, error)
 	})
@@ -52,7 +52,7 @@ func (l *Lookout) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
 }
 
 // Watches asks who waits for what.
-func (l *Lookout) Watches(ctx context.Context) (*apitypes.Watches, error) {
+func (l *Monitor) Watches(ctx context.Context) (*apitypes.Watches, error) {
 	w, told, err := ask(ctx, l, l.o.Quorum.Watches)
 	if err != nil {
 		return nil, err
@@ -61,8 +61,8 @@ func (l *Lookout) Watches(ctx context.Context) (*apitypes.Watches, error) {
 	if w != nil {
 		answer.Watches = *w
 	}
-	if l.o.Census != nil {
-		answer.Missing = l.o.Census.AddWatches(ctx, &answer.Watches)
+	if l.o.PeerStatus != nil {
+		answer.Missing = l.o.PeerStatus.AddWatches(ctx, &answer.Watches)
 	}
 	pathOf := func(c hbasemodel.PathCount) string { return c.Path }
 	answer.ByPath = withhold(l.survey(ctx), &answer.Completeness, answer.ByPath, pathOf)
@@ -70,7 +70,7 @@ func (l *Lookout) Watches(ctx context.Context) (*apitypes.Watches, error) {
 }
 
 // Traffic asks what clients did.
-func (l *Lookout) Traffic(ctx context.Context) (*apitypes.Traffic, error) {
+func (l *Monitor) Traffic(ctx context.Context) (*apitypes.Traffic, error) {
 	t, told, err := ask(ctx, l, l.allTraffic)
 	if err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (l *Lookout) Traffic(ctx context.Context) (*apitypes.Traffic, error) {
 }
 
 // About asks what answers.
-func (l *Lookout) About(ctx context.Context) (hbasemodel.About, error) {
+func (l *Monitor) About(ctx context.Context) (hbasemodel.About, error) {
 	if err := l.away(); err != nil {
 		return hbasemodel.About{}, err
 	}
@@ -99,7 +99,7 @@ func (l *Lookout) About(ctx context.Context) (hbasemodel.About, error) {
 }
 
 // ask asks the quorum, unless it is away.
-func ask[A any](ctx context.Context, l *Lookout, question func(context.Context) (A, error)) (answer A, told apitypes.Completeness, err error) {
+func ask[A any](ctx context.Context, l *Monitor, question func(context.Context) (A, error)) (answer A, told apitypes.Completeness, err error) {
 	if err := l.away(); err != nil {
 		return answer, told, err
 	}
@@ -114,7 +114,7 @@ func ask[A any](ctx context.Context, l *Lookout, question func(context.Context) 
 }
 
 // away gives why the quorum cannot be asked, nil if it can.
-func (l *Lookout) away() error {
+func (l *Monitor) away() error {
 	if err := l.Away(); err != nil {
 		return fmt.Errorf("%w: %w", ErrAway, err)
 	}
@@ -122,7 +122,7 @@ func (l *Lookout) away() error {
 }
 
 // Away says why the quorum is away, nil if it is not.
-func (l *Lookout) Away() error {
+func (l *Monitor) Away() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.cause

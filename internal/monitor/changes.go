@@ -25,7 +25,7 @@ func (c *changes) wait() <-chan struct{} {
 	return c.next
 }
 
-// Changes is a place in the changes of what a Lookout shows. It is for one
+// Changes is a place in the changes of what a Monitor shows. It is for one
 // goroutine at a time and needs no closing.
 type Changes struct {
 	all  *changes
@@ -33,7 +33,7 @@ type Changes struct {
 }
 
 // Changes waits for what becomes visible from now on: views, anomalies, the phase.
-func (l *Lookout) Changes() *Changes { return &Changes{&l.changes, l.changes.wait()} }
+func (l *Monitor) Changes() *Changes { return &Changes{&l.changes, l.changes.wait()} }
 
 // Next waits until something changed since Changes or the last Next. Many changes
 // are one: views and anomalies change at most about four times a second. The error

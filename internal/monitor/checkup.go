@@ -15,10 +15,10 @@ import (
 
 // checkup looks for anomalies in all clusters.
 type checkup struct {
-	running   sync.Mutex                  // held during an examination; guards the next three fields
-	examiners map[string]*doctor.Examiner // by parent
-	events    []hbasemodel.Event          // the events that rules need
-	lastEvent uint64                      // the ID of the last event read
+	running   sync.Mutex                   // held during an examination; guards the next three fields
+	examiners map[string]*doctor.Evaluator // by parent
+	events    []hbasemodel.Event           // the events that rules need
+	lastEvent uint64                       // the ID of the last event read
 
 	// answered is closed when the quorum has answered the first round of questions, or has taken too long.
 	answered chan struct{}
@@ -39,7 +39,7 @@ const maxRuleEvents = 256
 func newCheckup() *checkup {
 	answered := make(chan struct{})
 	return &checkup{
-		examiners: map[string]*doctor.Examiner{}, anomalies: map[string]*assessment{},
+		examiners: map[string]*doctor.Evaluator{}, anomalies: map[string]*assessment{},
 		recalled: map[string][]doctor.Anomaly{},
 		answered: answered, proceed: sync.OnceFunc(func() { close(answered) }),
 	}
@@ -72,14 +72,14 @@ func (c *checkup) finds(rule string) bool {
 	return false
 }
 
-// Reexamine looks for problems now. Call it after you have given the Model facts that do not come from the quorum.
-func (l *Lookout) Reexamine() {
+// Reevaluate looks for problems now. Call it after you have given the Model facts that do not come from the quorum.
+func (l *Monitor) Reevaluate() {
 	l.examineNow()
 	l.changes.add()
 }
 
 // examine examines every cluster, unless the quorum is unreachable.
-func (l *Lookout) examine(ctx context.Context) {
+func (l *Monitor) examine(ctx context.Context) {
 	defer supervisor.Step(ctx)()
 	c := l.checkup
 	c.running.Lock()
@@ -136,13 +136,13 @@ func (c *checkup) readEvents(m *hbasemodel.Model) {
 }
 
 // examineOne examines a cluster, and reports whether the findings have changed.
-func (l *Lookout) examineOne(parent string, parents []string, known facts) (changed bool) {
+func (l *Monitor) examineOne(parent string, parents []string, known facts) (changed bool) {
 	snapshot, err := l.model.Snapshot(parent)
 	if err != nil { // the cluster has just been removed
 		return false
 	}
 	c, now := l.checkup, l.o.Now()
-	x := &doctor.Case{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence, Restore: l.o.Restore}
+	x := &doctor.Input{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence, Restore: l.o.Restore}
 	for _, e := range c.events {
 		if e.Cluster == parent && now.Sub(e.Time) <= doctor.Memory {
 			x.Events = append(x.Events, e)
@@ -155,9 +155,9 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 		x.Untold.Probes = "HBase's servers have not been called yet"
 	}
 	if c.examiners[parent] == nil {
-		c.examiners[parent] = doctor.NewExaminer(*l.o.Thresholds)
+		c.examiners[parent] = doctor.NewEvaluator(*l.o.Thresholds)
 	}
-	report := c.examiners[parent].Examine(x)
+	report := c.examiners[parent].Evaluate(x)
 	found := &assessment{evidence: gather(x), Anomalies: doctor.Anomalies{
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined,
 		Examined: now,
@@ -179,7 +179,7 @@ func (l *Lookout) examineOne(parent string, parents []string, known facts) (chan
 }
 
 // carryOn adds an examination to what is known about the time before it.
-func (l *Lookout) carryOn(found, before *assessment, x *doctor.Case, report *doctor.Report) {
+func (l *Monitor) carryOn(found, before *assessment, x *doctor.Input, report *doctor.Report) {
 	if l.IsPast() {
 		found.outline, found.replayed = outlineOf(x.Snapshot), before.replayed
 		for _, a := range report.Cleared {

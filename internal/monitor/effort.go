@@ -24,10 +24,10 @@ func effortOf(clusters []*hbasemodel.Cluster) int {
 }
 
 // rest returns the pause between two examinations.
-func (l *Lookout) rest() time.Duration { return time.Duration(l.effort.Load()) * pace }
+func (l *Monitor) rest() time.Duration { return time.Duration(l.effort.Load()) * pace }
 
 // slowed says that the doctor works noticeably less often than usual. Otherwise it returns "".
-func (l *Lookout) slowed() string {
+func (l *Monitor) slowed() string {
 	switch {
 	case l.rest() < 2*period:
 		return ""

@@ -21,7 +21,7 @@ func TestManyClustersSlowTheDoctor(t *testing.T) {
 		examined := map[time.Time]bool{}
 		for range 7 {
 			time.Sleep(time.Second)
-			l.Reexamine()
+			l.Reevaluate()
 			found, err := l.Anomalies("/h0")
 			if err != nil {
 				t.Fatal(err)

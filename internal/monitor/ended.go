@@ -47,7 +47,7 @@ func (c *checkup) rememberOwn(ended ...doctor.Ended) {
 }
 
 // ownEnded returns the resolved problems of the quorum itself.
-func (l *Lookout) ownEnded() (all []doctor.Ended) {
+func (l *Monitor) ownEnded() (all []doctor.Ended) {
 	for _, p := range l.records(l.Now())[""].Ended {
 		if !p.Unseen {
 			all = append(all, doctor.Ended{Anomaly: p.Anomaly, Over: p.Over})
@@ -109,8 +109,8 @@ func (c *checkup) settle(found *assessment) (over []doctor.Anomaly) {
 // isSame reports whether two findings in a cluster are the same anomaly.
 func isSame(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subject == b.Subject }
 
-// Recall imports the events and anomalies of a Lookout that watched the same quorum at an earlier time.
-func (l *Lookout) Recall(earlier *Lookout) {
+// Recall imports the events and anomalies of a Monitor that watched the same quorum at an earlier time.
+func (l *Monitor) Recall(earlier *Monitor) {
 	l.quoted.recall(&earlier.quoted)
 	l.model.Recall(earlier.model)
 	c := l.checkup

@@ -19,7 +19,7 @@ func TestRecalledAnomalies(t *testing.T) {
 		cluster(f)
 		f.Put("/hbase/rs/whatever", nil, 1)
 		f.Delete("/hbase/master")
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(time.Minute)
 		before, err := l.Anomalies("/hbase")
 		if err != nil || rules(before) != "M2 /hbase/master, R3 whatever" {

@@ -16,7 +16,7 @@ import (
 const probation = 30 * time.Second
 
 // gather returns what is known to work, and which evidence is missing. The result has no State yet: see decide.
-func gather(c *doctor.Case) doctor.Verdict {
+func gather(c *doctor.Input) doctor.Verdict {
 	s := c.Snapshot
 	v := doctor.Verdict{Up: len(s.RegionServers.Rows), Missing: serverstate.Missing(s, c.Now)}
 	silent, superseded := serverstate.Troubles(s, c.Sessions), serverstate.Superseded(s)
@@ -107,7 +107,7 @@ func describeServers(
 }
 
 // uncounted says why there is no current count of the regions. It returns "" if there is one.
-func uncounted(c *doctor.Case, silent map[string]serverstate.Trouble) string {
+func uncounted(c *doctor.Input, silent map[string]serverstate.Trouble) string {
 	s, p, meta := c.Snapshot, c.Snapshot.Probes, serverstate.Meta(c.Snapshot)
 	switch {
 	case s.Cluster.ClientCopy:

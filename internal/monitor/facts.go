@@ -67,7 +67,7 @@ type facts struct {
 }
 
 // askOften asks the quorum, once a second at most, while it is there.
-func (l *Lookout) askOften(ctx context.Context) {
+func (l *Monitor) askOften(ctx context.Context) {
 	tick := time.NewTicker(period)
 	defer tick.Stop()
 	var f facts
@@ -86,7 +86,7 @@ func (l *Lookout) askOften(ctx context.Context) {
 }
 
 // ask asks for what is due.
-func (f *facts) ask(ctx context.Context, l *Lookout) {
+func (f *facts) ask(ctx context.Context, l *Monitor) {
 	defer supervisor.Within(ctx, askTime)()
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -110,7 +110,7 @@ func (f *facts) ask(ctx context.Context, l *Lookout) {
 }
 
 // watchTotals counts the watches. It leaves out their paths if the source can, because no rule looks at those.
-func (l *Lookout) watchTotals(ctx context.Context) (*hbasemodel.Watches, error) {
+func (l *Monitor) watchTotals(ctx context.Context) (*hbasemodel.Watches, error) {
 	if q, can := l.o.Quorum.(interface {
 		WatchTotals(context.Context) (*hbasemodel.Watches, error)
 	}); can {
@@ -121,8 +121,8 @@ func (l *Lookout) watchTotals(ctx context.Context) (*hbasemodel.Watches, error) 
 
 // completeSuspects asks the other members about those of their sessions on which a finding depends: that of a silent
 // server, or all while a master listens only on loopback. Asking about all of them every second would cost too much.
-func (l *Lookout) completeSuspects(ctx context.Context, sessions []*hbasemodel.Session) {
-	if l.o.Census == nil {
+func (l *Monitor) completeSuspects(ctx context.Context, sessions []*hbasemodel.Session) {
+	if l.o.PeerStatus == nil {
 		return
 	}
 	loopback := slices.ContainsFunc(l.model.Clusters(), func(c *hbasemodel.Cluster) bool {
@@ -133,12 +133,12 @@ func (l *Lookout) completeSuspects(ctx context.Context, sessions []*hbasemodel.S
 		return s.Told() || !loopback && s.SilentSince.IsZero()
 	})
 	if len(suspects) > 0 {
-		l.o.Census.AddSessions(ctx, suspects) // those of a member that does not answer stay as they are
+		l.o.PeerStatus.AddSessions(ctx, suspects) // those of a member that does not answer stay as they are
 	}
 }
 
 // add puts the answers into a case.
-func (f *facts) add(c *doctor.Case) {
+func (f *facts) add(c *doctor.Input) {
 	c.About = f.about.value
 	c.Sessions, c.Watches, c.Traffic = f.sessions.value, f.watches.value, f.traffic.value
 	c.Asked = f.sessions.at

@@ -21,7 +21,7 @@ var viewParts = map[string]string{
 }
 
 // failed says which parts have failed on which the view depends. It returns "" if all work.
-func (l *Lookout) failed() string {
+func (l *Monitor) failed() string {
 	var all []string
 	for _, part := range l.parts.Load().States() {
 		provides := viewParts[part.Name]
@@ -39,7 +39,7 @@ func (l *Lookout) failed() string {
 
 // examineNow examines every cluster for a caller that must not fail or hang with the doctor. It leaves a large
 // tree to the next regular examination.
-func (l *Lookout) examineNow() {
+func (l *Monitor) examineNow() {
 	if l.slowed() != "" {
 		return
 	}
@@ -50,6 +50,6 @@ func (l *Lookout) examineNow() {
 }
 
 // hasProber reports whether a part of this process calls HBase's servers.
-func (l *Lookout) hasProber() bool {
+func (l *Monitor) hasProber() bool {
 	return slices.ContainsFunc(l.parts.Load().States(), func(s supervisor.State) bool { return s.Name == "prober" })
 }

@@ -37,7 +37,7 @@ type ProbingMember struct {
 }
 
 // LookUp gives l an atlas, and returns it. Call it before Check, and before l is served. The caller closes the atlas.
-func (o HBaseOptions) LookUp(l *Lookout) *regions.Atlas {
+func (o HBaseOptions) LookUp(l *Monitor) *regions.Pool {
 	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
 		l.Model().NoteLogin("")
 	}
@@ -46,12 +46,12 @@ func (o HBaseOptions) LookUp(l *Lookout) *regions.Atlas {
 		Model: l.Model(), Away: l.Away, RPC: o.RPC, Log: o.RPC.Log,
 		ClusterRPC: hbaseclient.Trust{Model: l.Model(), Named: o.Named}.Options,
 	})
-	l.UseAtlas(a)
+	l.UseLocators(a)
 	return a
 }
 
 // Check calls HBase's servers for the doctor of l, until ctx ends.
-func (o HBaseOptions) Check(ctx context.Context, l *Lookout) {
+func (o HBaseOptions) Check(ctx context.Context, l *Monitor) {
 	q := probe.Quorum{
 		Away: l.Away, Networks: o.Networks,
 		Origins: func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return o.Origins(ctx, l) },
@@ -63,12 +63,12 @@ func (o HBaseOptions) Check(ctx context.Context, l *Lookout) {
 	}
 	o.RPC.Log = o.Log.With().Str("part", "checks").Logger()
 	probe.New(probe.Options{
-		Model: l.Model(), Named: o.Named, RPC: o.RPC, Counters: o.Counters, Changed: l.Reexamine, Log: o.RPC.Log,
+		Model: l.Model(), Named: o.Named, RPC: o.RPC, Counters: o.Counters, Changed: l.Reevaluate, Log: o.RPC.Log,
 	}).Run(ctx, q)
 }
 
 // Origins returns the client address of each session, as far as it is known.
-func (o HBaseOptions) Origins(ctx context.Context, l *Lookout) map[hbasemodel.SessionID]netip.Addr {
+func (o HBaseOptions) Origins(ctx context.Context, l *Monitor) map[hbasemodel.SessionID]netip.Addr {
 	all := map[hbasemodel.SessionID]netip.Addr{}
 	add := func(id hbasemodel.SessionID, address string) {
 		if from, err := netip.ParseAddrPort(address); err == nil {

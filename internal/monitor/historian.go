@@ -42,7 +42,7 @@ type peeker interface {
 }
 
 // peek reads a znode for its ACL, or to see whether it exists.
-func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
+func (l *Monitor) peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
 	if p, is := l.o.Quorum.(peeker); is {
 		return p.Peek(ctx, path)
 	}
@@ -51,7 +51,7 @@ func (l *Lookout) peek(ctx context.Context, path string) (hbasemodel.Znode, erro
 }
 
 // whyNoHistory explains why the quorum is not an hbasemodel.Historian.
-func (l *Lookout) whyNoHistory() string {
+func (l *Monitor) whyNoHistory() string {
 	if server, is := l.o.Quorum.(incident.LogHolder); is && server.Logbook() == nil {
 		return "this hquorum keeps no history: set " + textfmt.ServeFlags("--keep-history")
 	}

@@ -20,12 +20,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-
-
-
 // History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
 // error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or says why the quorum could not answer.
-func (l *Lookout) History(ctx context.Context, of sourceapi.Changed, most int) (*apitypes.History, error) {
+func (l *Monitor) History(ctx context.Context, of sourceapi.Changed, most int) (*apitypes.History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
@@ -101,8 +98,8 @@ func (l *Lookout) History(ctx context.Context, of sourceapi.Changed, most int) (
 // maxDifferences bounds the rows of a Difference.
 const maxDifferences = 100_000
 
-// Difference compares the state that the Lookout shows with the state at from. It returns the same errors as History.
-func (l *Lookout) Difference(ctx context.Context, from time.Time) (*apitypes.Difference, error) {
+// Difference compares the state that the Monitor shows with the state at from. It returns the same errors as History.
+func (l *Monitor) Difference(ctx context.Context, from time.Time) (*apitypes.Difference, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
@@ -127,13 +124,13 @@ func (l *Lookout) Difference(ctx context.Context, from time.Time) (*apitypes.Dif
 		d.Rows = append(d.Rows, incident.Describe(e))
 	}
 	all := len(model.Events(0, maxDifferences).Events)
-	noteHidden(&d.Completeness, all - len(d.Rows))
+	noteHidden(&d.Completeness, all-len(d.Rows))
 	d.Cut = all == maxDifferences
 	return d, l.attribute(ctx, historian, d)
 }
 
 // attribute sets the time and the author of each row from the last change to its znode.
-func (l *Lookout) attribute(ctx context.Context, historian sourceapi.Historian, d *apitypes.Difference) error {
+func (l *Monitor) attribute(ctx context.Context, historian sourceapi.Historian, d *apitypes.Difference) error {
 	type fate struct{ last, deleted *sourceapi.Change }
 	fates := map[string]*fate{} // by path
 	for _, h := range d.Rows {
@@ -192,7 +189,7 @@ func (e *explained) Reset() {
 }
 
 // change decodes a change for users.
-func (l *Lookout) change(c *sourceapi.Change) (*apitypes.Change, error) {
+func (l *Monitor) change(c *sourceapi.Change) (*apitypes.Change, error) {
 	shown := &apitypes.Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User,
 		Cause: c.Cause}
 	shown.Crashed = c.Crashed
@@ -236,7 +233,7 @@ func (l *Lookout) change(c *sourceapi.Change) (*apitypes.Change, error) {
 }
 
 // serverOf returns the name of the server that owns an ephemeral znode.
-func (l *Lookout) serverOf(z *hbasemodel.Znode) string {
+func (l *Monitor) serverOf(z *hbasemodel.Znode) string {
 	_, rel, _ := l.clusterOf(z.Path)
 	v := znodes.Decode(rel, z.Data)
 	if m, is := v.Message.(payload.Master); is && m.Server != (payload.ServerName{}) {

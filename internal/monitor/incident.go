@@ -14,7 +14,7 @@ const LongestIncident = 8 * 24 * time.Hour
 
 // Incident returns what happened to the cluster under parent between from and Now. An error is hbasemodel.ErrNoCluster,
 // or says why the quorum could not answer.
-func (l *Lookout) Incident(ctx context.Context, parent string, from time.Time) (*apitypes.Incident, error) {
+func (l *Monitor) Incident(ctx context.Context, parent string, from time.Time) (*apitypes.Incident, error) {
 	s, err := l.model.Snapshot(parent)
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 const maxStrangers = 500
 
 // collectProblems adds the assessment to f, and notes in i what that lacks.
-func (l *Lookout) collectProblems(f *incident.Facts, i *apitypes.Incident, found *assessment) {
+func (l *Monitor) collectProblems(f *incident.Facts, i *apitypes.Incident, found *assessment) {
 	for _, a := range found.Rows {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: a})
 	}
@@ -45,7 +45,7 @@ func (l *Lookout) collectProblems(f *incident.Facts, i *apitypes.Incident, found
 const onlyCalls = "Outages that only calls to HBase show, such as offline regions"
 
 // collectRecorded adds what the history has of the doctor's work, and says what that lacks.
-func (l *Lookout) collectRecorded(f *incident.Facts, found *assessment) (lacks []string) {
+func (l *Monitor) collectRecorded(f *incident.Facts, found *assessment) (lacks []string) {
 	records := l.records(f.From)
 	r, own := records[found.Cluster], records[""]
 	f.Problems, f.MemberProblems, f.MemberPast = append(f.Problems, found.over(r)...), own.Found, own.Ended
@@ -59,8 +59,8 @@ func (l *Lookout) collectRecorded(f *incident.Facts, found *assessment) (lacks [
 	return []string{onlyCalls + ", while this server did not watch. Another member may know."}
 }
 
-// collectRemembered is collectRecorded for a Lookout without a history.
-func (l *Lookout) collectRemembered(f *incident.Facts, found *assessment) (lacks []string) {
+// collectRemembered is collectRecorded for a Monitor without a history.
+func (l *Monitor) collectRemembered(f *incident.Facts, found *assessment) (lacks []string) {
 	for _, e := range found.Ended {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: e.Anomaly, Over: e.Over})
 	}
@@ -71,8 +71,8 @@ func (l *Lookout) collectRemembered(f *incident.Facts, found *assessment) (lacks
 	return l.forgotten(f.From, f.To, found)
 }
 
-// forgotten says which problems between two times this Lookout may not know.
-func (l *Lookout) forgotten(from, to time.Time, found *assessment) (all []string) {
+// forgotten says which problems between two times this Monitor may not know.
+func (l *Monitor) forgotten(from, to time.Time, found *assessment) (all []string) {
 	first := func(until time.Time) string {
 		return "the first " + textfmt.Duration(min(until.Sub(from), to.Sub(from)))
 	}
@@ -89,7 +89,7 @@ func (l *Lookout) forgotten(from, to time.Time, found *assessment) (all []string
 }
 
 // collectEvents adds the events and their authors to f, and notes in i what they lack.
-func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *apitypes.Incident) error {
+func (l *Monitor) collectEvents(ctx context.Context, f *incident.Facts, i *apitypes.Incident) error {
 	events := l.model.Events(0, maxDifferences).Events
 	if _, full := l.model.EventLimit(); full && len(events) > 0 && events[0].Time.After(f.From) {
 		i.Known = events[0].Time
@@ -113,7 +113,7 @@ func (l *Lookout) collectEvents(ctx context.Context, f *incident.Facts, i *apity
 	return nil
 }
 
-func (l *Lookout) collectChanges(ctx context.Context, f *incident.Facts, i *apitypes.Incident, h sourceapi.Historian) error {
+func (l *Monitor) collectChanges(ctx context.Context, f *incident.Facts, i *apitypes.Incident, h sourceapi.Historian) error {
 	listed, servers := map[int64]bool{}, sessionsOf(f.Snapshot)
 	for _, e := range f.Events {
 		listed[e.Zxid] = true
@@ -174,7 +174,7 @@ func sessionsOf(s *hbasemodel.Snapshot) map[hbasemodel.SessionID]bool {
 
 // knownSessions returns the sessions, or nil if the quorum does not list them. The history does not record which member
 // kept a session, so a view of the past takes that from the sessions that still exist.
-func (l *Lookout) knownSessions(ctx context.Context) []*hbasemodel.Session {
+func (l *Monitor) knownSessions(ctx context.Context) []*hbasemodel.Session {
 	all, _ := l.namedSessions(ctx) // without sessions, servers are grouped by their names alone
 	if l.o.Present == nil {
 		return all
@@ -190,7 +190,7 @@ func (l *Lookout) knownSessions(ctx context.Context) []*hbasemodel.Session {
 }
 
 // readiness returns what the cluster's masters last told this process about their initialization, by epoch.
-func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
+func (l *Monitor) readiness(parent string) map[int64]*hbasemodel.Readiness {
 	terms, err := l.Latest().model.Terms(parent)
 	if err != nil { // the cluster has been removed since
 		return nil
@@ -203,7 +203,7 @@ func (l *Lookout) readiness(parent string) map[int64]*hbasemodel.Readiness {
 }
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
-func (l *Lookout) loads(ctx context.Context, i *apitypes.Incident) (map[string][]sourceapi.Load, error) {
+func (l *Monitor) loads(ctx context.Context, i *apitypes.Incident) (map[string][]sourceapi.Load, error) {
 	teller, tells := l.o.Quorum.(sourceapi.Loads)
 	if !tells {
 		return map[string][]sourceapi.Load{}, nil
@@ -213,7 +213,7 @@ func (l *Lookout) loads(ctx context.Context, i *apitypes.Incident) (map[string][
 	unfinished := func(l sourceapi.Load) bool {
 		return !l.At.Before(i.To) || l.Away == 0 && l.At.Add(time.Minute).After(i.To)
 	}
-	census := l.Latest().o.Census
+	census := l.Latest().o.PeerStatus
 	if census == nil || len(census.Membership().Members) < 2 {
 		own, err := teller.Loads(since)
 		return map[string][]sourceapi.Load{"": slices.DeleteFunc(own, unfinished)}, err
@@ -229,14 +229,14 @@ func (l *Lookout) loads(ctx context.Context, i *apitypes.Incident) (map[string][
 }
 
 // attendance returns when the quorum's servers served no client. The files of one server tell only of that server.
-func (l *Lookout) attendance(ctx context.Context, since time.Time) (a incident.Attendance) {
+func (l *Monitor) attendance(ctx context.Context, since time.Time) (a incident.Attendance) {
 	type quorum interface {
 		Attendance(ctx context.Context, since time.Time) incident.Attendance
 	}
 	type files interface {
 		Absences(since time.Time) []incident.Absence
 	}
-	if q, is := l.Latest().o.Census.(quorum); is {
+	if q, is := l.Latest().o.PeerStatus.(quorum); is {
 		return q.Attendance(ctx, since)
 	}
 	if f, is := l.o.Quorum.(files); is {

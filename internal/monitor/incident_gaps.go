@@ -10,7 +10,7 @@ import (
 )
 
 // collectGaps notes in i the parts of its period whose events are missing although there is a history.
-func (l *Lookout) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
+func (l *Monitor) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
 	type replay interface{ CompleteSince() time.Time }
 	if r, is := l.o.Quorum.(replay); is && r.CompleteSince().After(f.From) {
 		i.Known = later(i.Known, r.CompleteSince())
@@ -22,7 +22,7 @@ func (l *Lookout) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
 		return nil
 	}
 	outages, err := history.Outages(f.From)
-	census := l.Latest().o.Census
+	census := l.Latest().o.PeerStatus
 	alone := census == nil || len(census.Membership().Members) < 2
 	var missing time.Duration
 	for _, o := range outages {

@@ -24,7 +24,7 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 		{nil, ""},
 	} {
 		prepare := func(q *sourcetest.Quorum) { q.Cluster(1, 0) }
-		watched(t, prepare, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+		watched(t, prepare, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 			pass(time.Until(time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)))
 			from := time.Now()
 			q.Leave("/hbase/master", hbasemodel.Departure{Cause: hbasemodel.CauseClosed})

@@ -35,7 +35,7 @@ func entries(i *apitypes.Incident) []apitypes.Entry {
 }
 
 // incidentSince returns the incident, and its headline and entries with times of day.
-func incidentSince(t *testing.T, l *Lookout, from time.Time) (*apitypes.Incident, string) {
+func incidentSince(t *testing.T, l *Monitor, from time.Time) (*apitypes.Incident, string) {
 	t.Helper()
 	i, err := l.Incident(t.Context(), "/hbase", from)
 	if err != nil {
@@ -50,7 +50,7 @@ func incidentSince(t *testing.T, l *Lookout, from time.Time) (*apitypes.Incident
 }
 
 func TestSummaryDatesACrashToTheDeath(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 2) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 2) }, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		pass(time.Until(time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)))
 		from, crash := time.Now().Add(-time.Minute), silentFor(4*time.Second)
 		crash.Crashed = true
@@ -64,7 +64,7 @@ func TestSummaryDatesACrashToTheDeath(t *testing.T) {
 }
 
 func TestSummaryOfABadNight(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 2) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 2) }, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		pass(time.Until(time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)))
 		from, rs := time.Now().Add(-time.Minute), sourcetest.Server
 		q.Leave(rsPath(rs(0)), silentFor(30*time.Second))
@@ -103,7 +103,7 @@ func TestSummaryOfABadNight(t *testing.T) {
 }
 
 func TestStartIsOneEntryAndARackAnother(t *testing.T) {
-	watched(t, empty, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, empty, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		from := time.Now()
 		q.Cluster(0, 500)
 		rack := func(n int) payload.ServerName {
@@ -131,7 +131,7 @@ func TestStartIsOneEntryAndARackAnother(t *testing.T) {
 }
 
 func TestVerdictMissesServersUntilTheyAreBackOrOld(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(4, 0) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(4, 0) }, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		check := func(step string, later time.Duration, text string, severity doctor.Severity) {
 			t.Helper()
 			pass(time.Second)
@@ -139,8 +139,8 @@ func TestVerdictMissesServersUntilTheyAreBackOrOld(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c := &doctor.Case{Now: time.Now().Add(later), Snapshot: s}
-			findings := doctor.NewExaminer(doctor.DefaultThresholds()).Examine(c).Anomalies
+			c := &doctor.Input{Now: time.Now().Add(later), Snapshot: s}
+			findings := doctor.NewEvaluator(doctor.DefaultThresholds()).Evaluate(c).Anomalies
 			slices.SortStableFunc(findings, worstFirst)
 			if got := decide(gather(c), findings); got.Text != text || got.Severity != severity {
 				t.Errorf("%s: got %q, %q; want %q, %q", step, got.Text, got.Severity, text, severity)
@@ -165,15 +165,15 @@ func TestVerdictMissesServersUntilTheyAreBackOrOld(t *testing.T) {
 }
 
 func TestClientsQuorumIsNotShutDown(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(0, 0) }, func(t *testing.T, l *Lookout, _ *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(0, 0) }, func(t *testing.T, l *Monitor, _ *sourcetest.Quorum) {
 		s, err := l.Model().Snapshot("/hbase")
 		if err != nil {
 			t.Fatal(err)
 		}
 		copied, cluster := *s, *s.Cluster
 		cluster.ClientCopy, cluster.Up, copied.Cluster = true, false, &cluster
-		c := &doctor.Case{Now: time.Now(), Snapshot: &copied}
-		got := decide(gather(c), doctor.NewExaminer(doctor.DefaultThresholds()).Examine(c).Anomalies)
+		c := &doctor.Input{Now: time.Now(), Snapshot: &copied}
+		got := decide(gather(c), doctor.NewEvaluator(doctor.DefaultThresholds()).Evaluate(c).Anomalies)
 		if got.Severity != "" || !strings.Contains(got.Text, "copies") {
 			t.Errorf("got %q, %q; want the copies, and no warning", got.Text, got.Severity)
 		}

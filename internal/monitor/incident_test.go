@@ -13,7 +13,7 @@ import (
 // An incident lists departures with their last heartbeats, the final states of tables, the doctor's findings and when
 // they were resolved, and what the quorum does not know.
 func TestIncident(t *testing.T) {
-	watched(t, cluster, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, cluster, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(2 * time.Hour)
 		from := time.Now()
 		for _, state := range []payload.TableState{payload.TableEnabling, payload.TableEnabled} {
@@ -68,7 +68,7 @@ func TestIncident(t *testing.T) {
 }
 
 func TestIncidentBeforeTheLookoutStarted(t *testing.T) {
-	watched(t, cluster, func(t *testing.T, l *Lookout, _ *sourcetest.Quorum) {
+	watched(t, cluster, func(t *testing.T, l *Monitor, _ *sourcetest.Quorum) {
 		pass(time.Minute)
 		i, err := l.Incident(t.Context(), "/hbase", time.Now().Add(-time.Hour))
 		if err != nil {

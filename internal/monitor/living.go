@@ -7,16 +7,16 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-// Number is a count that holds from At until the next Number.
-type Number struct {
+// Sample is a count that holds from At until the next Sample.
+type Sample struct {
 	At    time.Time
 	Count int
 }
 
 // Living returns the number of live region servers over time, beginning at from. It derives them from the live servers
 // and the departures.
-func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
-	var changes []Number
+func Living(s *hbasemodel.Snapshot, from time.Time) []Sample {
+	var changes []Sample
 	add := func(since, left time.Time) {
 		if since.Before(from) {
 			since = from
@@ -24,9 +24,9 @@ func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
 		if !left.IsZero() && left.Before(since) { // the clock was set back
 			since = left
 		}
-		changes = append(changes, Number{since, 1})
+		changes = append(changes, Sample{since, 1})
 		if !left.IsZero() {
-			changes = append(changes, Number{left, -1})
+			changes = append(changes, Sample{left, -1})
 		}
 	}
 	for _, r := range s.RegionServers.Rows {
@@ -37,7 +37,7 @@ func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
 			add(l.Since, l.Left)
 		}
 	}
-	slices.SortStableFunc(changes, func(a, b Number) int { return a.At.Compare(b.At) })
+	slices.SortStableFunc(changes, func(a, b Sample) int { return a.At.Compare(b.At) })
 	lived := 0
 	numbers := changes[:0]
 	for _, c := range changes {
@@ -45,7 +45,7 @@ func Living(s *hbasemodel.Snapshot, from time.Time) []Number {
 		if n := len(numbers); n > 0 && numbers[n-1].At.Equal(c.At) {
 			numbers[n-1].Count = lived
 		} else {
-			numbers = append(numbers, Number{c.At, lived})
+			numbers = append(numbers, Sample{c.At, lived})
 		}
 	}
 	return numbers

@@ -12,7 +12,7 @@ import (
 )
 
 func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 0) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 0) }, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		pass(time.Until(time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)))
 		from, server := time.Now(), sourcetest.Server(1)
 		restart := func() {
@@ -58,7 +58,7 @@ func TestLossesOfAServerThatKeepsAborting(t *testing.T) {
 }
 
 func TestPauseAndPowerCutAreTwoLosses(t *testing.T) {
-	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 0) }, func(t *testing.T, l *Lookout, q *sourcetest.Quorum) {
+	watched(t, func(q *sourcetest.Quorum) { q.Cluster(3, 0) }, func(t *testing.T, l *Monitor, q *sourcetest.Quorum) {
 		from := time.Date(2000, 1, 1, 0, 10, 0, 0, time.UTC)
 		pass(time.Until(from) + time.Minute)
 		for n, d := range []hbasemodel.Departure{{Paused: true}, {MachineLost: from.Add(5 * time.Second)}} {

@@ -19,8 +19,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-// Census knows the members of a quorum, and asks each for what it alone knows about its clients.
-type Census interface {
+// PeerStatus knows the members of a quorum, and asks each for what it alone knows about its clients.
+type PeerStatus interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
 	Membership() *membership.Membership
 	// Events returns the events of the quorum itself. Those of one member are in the order in which they happened.
@@ -40,21 +40,21 @@ type Census interface {
 }
 
 // allTraffic returns what the clients of all members did.
-func (l *Lookout) allTraffic(ctx context.Context) (*hbasemodel.Traffic, error) {
+func (l *Monitor) allTraffic(ctx context.Context) (*hbasemodel.Traffic, error) {
 	source, records := l.o.Quorum.(sourceapi.TrafficRecorder)
 	if !records {
 		return nil, fmt.Errorf("%w: only hquorum records failed requests; ask it %s", hbasemodel.ErrNotTold,
 			textfmt.AdminPort())
 	}
 	t, err := source.Traffic(ctx)
-	if l.o.Census != nil && t != nil {
-		l.o.Census.AddTraffic(t)
+	if l.o.PeerStatus != nil && t != nil {
+		l.o.PeerStatus.AddTraffic(t)
 	}
 	return t, err
 }
 
 // namedSessions returns the quorum's sessions with the names of the members that keep them. It asks no other member.
-func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, error) {
+func (l *Monitor) namedSessions(ctx context.Context) ([]*hbasemodel.Session, error) {
 	all, err := l.o.Quorum.Sessions(ctx)
 	for _, s := range all {
 		s.Member = cmp.Or(s.Member, l.model.MemberName(s.Shim))
@@ -64,11 +64,11 @@ func (l *Lookout) namedSessions(ctx context.Context) ([]*hbasemodel.Session, err
 
 // Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
 // past.
-func (l *Lookout) Members() *apitypes.Members {
-	if l.o.Census == nil {
+func (l *Monitor) Members() *apitypes.Members {
+	if l.o.PeerStatus == nil {
 		return nil
 	}
-	m := l.o.Census.Membership()
+	m := l.o.PeerStatus.Membership()
 	all := &apitypes.Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
 	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
 		return l.whole.examineMembers(m)
@@ -83,13 +83,13 @@ func (l *Lookout) Members() *apitypes.Members {
 
 // ForgottenMembers returns the servers on an external etcd that went down in the last week, and that m does not list. A
 // server lists only those that it has seen lately.
-func (l *Lookout) ForgottenMembers(m *apitypes.Members) (names []string) {
+func (l *Monitor) ForgottenMembers(m *apitypes.Members) (names []string) {
 	const maxAge = 7 * 24 * time.Hour
 	if m == nil || len(m.Etcd) == 0 {
 		return nil
 	}
 	down := map[string]bool{}
-	for _, e := range l.o.Census.Events() {
+	for _, e := range l.o.PeerStatus.Events() {
 		if e.Kind == membership.MemberDown || e.Kind == membership.MemberUp {
 			down[e.Member] = e.Kind == membership.MemberDown && l.Now().Sub(e.Time) < maxAge
 		}
@@ -105,19 +105,19 @@ func (l *Lookout) ForgottenMembers(m *apitypes.Members) (names []string) {
 // maxStart, does not enter the list of resolved ones.
 const firstPoll, maxStart = 5 * time.Second, time.Minute
 
-func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
+func (l *Monitor) examineMembers(m *membership.Membership) *doctor.Report {
 	l.own.mu.Lock()
 	defer l.own.mu.Unlock()
 	if l.own.examiner == nil {
-		l.own.examiner = doctor.NewExaminer(*l.o.Thresholds)
+		l.own.examiner = doctor.NewEvaluator(*l.o.Thresholds)
 	}
-	c := &doctor.Case{Now: l.Now(), Members: m, Silence: l.o.Silence}
+	c := &doctor.Input{Now: l.Now(), Members: m, Silence: l.o.Silence}
 	if l.o.Quorum != nil && !l.checkup.finds("Z3") { // which reports all refused logins
 		c.Traffic, _ = l.allTraffic(context.Background()) // a member has that in memory
 	}
-	report := l.own.examiner.Examine(c)
+	report := l.own.examiner.Evaluate(c)
 	l.own.announced = l.announce(l.own.announced, report.Anomalies, c.Now)
-	l.record(incident.Examination{At: c.Now}, report)
+	l.record(incident.Evaluation{At: c.Now}, report)
 	for _, a := range report.Cleared {
 		if starting := c.Now.Sub(l.began) < maxStart && a.Since.Sub(l.began) < firstPoll; !starting {
 			l.checkup.rememberOwn(doctor.Ended{Anomaly: a, Over: c.Now})
@@ -132,12 +132,12 @@ func (l *Lookout) examineMembers(m *membership.Membership) *doctor.Report {
 // ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.
 type ownCheckup struct {
 	mu        sync.Mutex
-	examiner  *doctor.Examiner
-	announced []doctor.Anomaly // see Lookout.announce
+	examiner  *doctor.Evaluator
+	announced []doctor.Anomaly // see Monitor.announce
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.
-func (l *Lookout) MemberEntries(from, to time.Time) (entries []apitypes.Entry) {
+func (l *Monitor) MemberEntries(from, to time.Time) (entries []apitypes.Entry) {
 	for _, e := range l.memberEvents(from, to) {
 		entries = append(entries, incident.MemberEntry(e))
 	}
@@ -145,8 +145,8 @@ func (l *Lookout) MemberEntries(from, to time.Time) (entries []apitypes.Entry) {
 	return entries
 }
 
-func (l *Lookout) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
-	census := l.Latest().o.Census
+func (l *Monitor) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
+	census := l.Latest().o.PeerStatus
 	if census == nil {
 		return nil
 	}

@@ -17,8 +17,8 @@ import (
 
 const zk2ID = "e9540e2593c78592"
 
-// twoMembers is a Census of zk1 and zk2.
-type twoMembers struct{ Census }
+// twoMembers is a PeerStatus of zk1 and zk2.
+type twoMembers struct{ PeerStatus }
 
 func (twoMembers) MemberName(id string) string { return map[string]string{zk2ID: "zk2"}[id] }
 
@@ -35,8 +35,8 @@ func (twoMembers) Loads(context.Context, time.Time) (map[string][]sourceapi.Load
 func TestLossesNameTheirMember(t *testing.T) {
 	q := quiet()
 	q.Cluster(12, 0)
-	present := New(Options{Quorum: q, Census: twoMembers{}})
-	for _, l := range []*Lookout{present, New(Options{Quorum: q, Present: present})} {
+	present := New(Options{Quorum: q, PeerStatus: twoMembers{}})
+	for _, l := range []*Monitor{present, New(Options{Quorum: q, Present: present})} {
 		q.Tell(l.model)
 		for n := range 4 {
 			l.model.Departed(hbasemodel.Departure{
@@ -58,13 +58,13 @@ func TestSessionsNameTheirMember(t *testing.T) {
 	q := quiet()
 	q.Meet(hbasemodel.Session{ID: 1, Shim: zk2ID})
 	var f facts
-	f.ask(t.Context(), New(Options{Quorum: q, Census: twoMembers{}}))
+	f.ask(t.Context(), New(Options{Quorum: q, PeerStatus: twoMembers{}}))
 	if got := f.sessions.value[0]; got.Member != "zk2" || got.Shim != zk2ID {
 		t.Errorf("the doctor got member %q with ID %q, want zk2 with %s", got.Member, got.Shim, zk2ID)
 	}
 }
 
-// keeper is a Census whose other member keeps all sessions.
+// keeper is a PeerStatus whose other member keeps all sessions.
 type keeper struct{ twoMembers }
 
 func (keeper) AddSessions(_ context.Context, all []*hbasemodel.Session) []string {
@@ -79,7 +79,7 @@ func TestDoctorAsksOnlyAboutSilentSessions(t *testing.T) {
 	q.Meet(hbasemodel.Session{ID: 1, Shim: zk2ID})
 	q.Meet(hbasemodel.Session{ID: 2, Shim: zk2ID, SilentSince: time.Unix(1, 0)})
 	var f facts
-	f.ask(t.Context(), New(Options{Quorum: q, Census: keeper{}}))
+	f.ask(t.Context(), New(Options{Quorum: q, PeerStatus: keeper{}}))
 	if got := f.sessions.value; got[0].Told() || !got[1].Told() {
 		t.Errorf("the doctor got %+v and %+v; want the keeper's answer only for the second", got[0], got[1])
 	}
@@ -96,18 +96,18 @@ func (f *loadFile) Loads(time.Time) ([]sourceapi.Load, error) {
 	return nil, nil
 }
 
-// The Census returns this member's loads, too, so the Lookout reads them itself only if there is none.
+// The PeerStatus returns this member's loads, too, so the Monitor reads them itself only if there is none.
 func TestOwnLoadsAreReadOnce(t *testing.T) {
-	for want, census := range []Census{twoMembers{}, nil} {
+	for want, census := range []PeerStatus{twoMembers{}, nil} {
 		file := &loadFile{}
-		_, err := New(Options{Quorum: file, Census: census}).loads(t.Context(), &apitypes.Incident{})
+		_, err := New(Options{Quorum: file, PeerStatus: census}).loads(t.Context(), &apitypes.Incident{})
 		if err != nil || file.reads != want {
 			t.Errorf("with the census %v: got %d reads and %v, want %d", census, file.reads, err, want)
 		}
 	}
 }
 
-// changingCensus is a Census whose second member can be switched off.
+// changingCensus is a PeerStatus whose second member can be switched off.
 type changingCensus struct {
 	keeper
 	down *atomic.Bool
@@ -122,7 +122,7 @@ func (c changingCensus) Membership() *membership.Membership {
 func TestResolvedProblemsIncludeTheQuorums(t *testing.T) {
 	q, census, now := quiet(), changingCensus{down: new(atomic.Bool)}, time.Now()
 	q.Cluster(3, 0)
-	l := New(Options{Quorum: q, Census: census, Now: func() time.Time { return now }})
+	l := New(Options{Quorum: q, PeerStatus: census, Now: func() time.Time { return now }})
 	q.Tell(l.model)
 	for _, step := range []struct {
 		down  bool

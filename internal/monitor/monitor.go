@@ -20,12 +20,12 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 )
 
-// Options of a Lookout. Quorum is required.
+// Options of a Monitor. Quorum is required.
 type Options struct {
 	Quorum hbasemodel.Quorum
-	// Census, if set, completes what the Quorum knows only of one server.
-	Census Census
-	// OwnSession means that all who ask have the rights of the Quorum's session, as with Lookout.Unrestricted.
+	// PeerStatus, if set, completes what the Quorum knows only of one server.
+	PeerStatus PeerStatus
+	// OwnSession means that all who ask have the rights of the Quorum's session, as with Monitor.Unrestricted.
 	OwnSession bool
 	// Parents are the clusters' parents; without any they are found.
 	Parents []string
@@ -38,10 +38,10 @@ type Options struct {
 	Thresholds *doctor.Thresholds
 	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
 	Silence []string
-	// Restore is that of doctor.Case.
+	// Restore is that of doctor.Input.
 	Restore func(zxid int64) string
 	// Checks, if set, calls HBase's servers for the doctor until ctx ends. See WantVerdict.
-	Checks func(ctx context.Context, l *Lookout)
+	Checks func(ctx context.Context, l *Monitor)
 	Log    zerolog.Logger
 	// Now is the clock, time.Now if nil.
 	Now func() time.Time
@@ -49,21 +49,21 @@ type Options struct {
 	Past Past
 	// Present sees the same quorum as it is, if anybody does. Data that are secret by now are in the past,
 	// too.
-	Present *Lookout
+	Present *Monitor
 }
 
-// Lookout keeps watch over a quorum. Make it with New.
-type Lookout struct {
+// Monitor keeps watch over a quorum. Make it with New.
+type Monitor struct {
 	*watch
-	// These differ between the views of a Lookout. visitor is set for the Public one.
+	// These differ between the views of a Monitor. visitor is set for the Public one.
 	o       Options
 	model   *hbasemodel.Model
 	visitor bool
 }
 
-// watch is what the views of a Lookout share.
+// watch is what the views of a Monitor share.
 type watch struct {
-	whole *Lookout // the one that New has made
+	whole *Monitor // the one that New has made
 	began time.Time
 	// book may be nil. lastDay reads from it, once, the day before a moment of the past.
 	book    *incident.FindingLog
@@ -78,7 +78,7 @@ type watch struct {
 	dirty   chan struct{} // something changed since it was read last; holds one
 	woken   chan struct{} // the quorum is there, ask it; holds one
 
-	atlas    atomic.Pointer[regions.Atlas]
+	atlas    atomic.Pointer[regions.Pool]
 	wanted   chan struct{} // closed by WantVerdict
 	wantOnce sync.Once
 
@@ -108,8 +108,8 @@ const (
 	period = time.Second
 )
 
-// New makes a Lookout that has seen nothing yet.
-func New(o Options) *Lookout {
+// New makes a Monitor that has seen nothing yet.
+func New(o Options) *Monitor {
 	switch {
 	case o.Past != nil:
 		o.Now = o.Past.Now
@@ -124,9 +124,9 @@ func New(o Options) *Lookout {
 		Parents: o.Parents, Events: o.Events, KeepDepartures: o.KeepDepartures, Now: o.Now, Endings: true,
 		Instance: o.Instance, RequiresLogin: requiresLogin(o.Quorum) || o.Present != nil && o.Present.requiresLogin(),
 	}
-	census := o.Census
+	census := o.PeerStatus
 	if o.Present != nil {
-		census, o.Silence = o.Present.o.Census, o.Present.o.Silence
+		census, o.Silence = o.Present.o.PeerStatus, o.Present.o.Silence
 	}
 	if census != nil {
 		model.MemberName = census.MemberName
@@ -134,7 +134,7 @@ func New(o Options) *Lookout {
 	if quorum, knows := o.Quorum.(sourceapi.Attributor); knows {
 		model.Author = quorum.Author
 	}
-	l := &Lookout{o: o, model: hbasemodel.New(model)}
+	l := &Monitor{o: o, model: hbasemodel.New(model)}
 	l.watch = &watch{
 		whole: l, began: o.Now(), wanted: make(chan struct{}),
 		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1),
@@ -150,7 +150,7 @@ func New(o Options) *Lookout {
 }
 
 // Run follows the quorum until ctx ends; its error is ctx's. It runs once at a time.
-func (l *Lookout) Run(ctx context.Context) error {
+func (l *Monitor) Run(ctx context.Context) error {
 	parts := supervisor.Of(ctx, l.o.Log)
 	if l.IsPast() { // the same files would cause the same panic again
 		err := parts.Part("past").Do(ctx, l.follow)
@@ -177,7 +177,7 @@ func (l *Lookout) Run(ctx context.Context) error {
 }
 
 // follow keeps the model up to date until ctx ends.
-func (l *Lookout) follow(ctx context.Context) {
+func (l *Monitor) follow(ctx context.Context) {
 	hbasemodel.Follow(ctx, l.o.Quorum, l.sink(ctx), func(why error, began bool) {
 		l.live.Store(false)
 		l.enter(Gone, why.Error(), why)
@@ -191,7 +191,7 @@ func (l *Lookout) follow(ctx context.Context) {
 }
 
 // examineOften examines the clusters when something changed, and as time goes by.
-func (l *Lookout) examineOften(ctx context.Context) {
+func (l *Monitor) examineOften(ctx context.Context) {
 	tick := time.NewTicker(period)
 	defer tick.Stop()
 	for {
@@ -214,7 +214,7 @@ func (l *Lookout) examineOften(ctx context.Context) {
 // sink hands the tree on to the model, and notices that it changes.
 type sink struct {
 	*hbasemodel.Model
-	l *Lookout
+	l *Monitor
 }
 
 func (s sink) Reset() {
@@ -248,7 +248,7 @@ func (s sink) Ready(zxid int64, at time.Time) {
 }
 
 // changed says that the model shows something else, unless it is being told anew.
-func (l *Lookout) changed() {
+func (l *Monitor) changed() {
 	if l.live.Load() {
 		notify(l.dirty)
 	}
@@ -264,7 +264,7 @@ func notify(c chan<- struct{}) {
 
 // enter begins a phase, or goes on with it: why the quorum is away may read differently each
 // time.
-func (l *Lookout) enter(p hbasemodel.Phase, problem string, cause error) {
+func (l *Monitor) enter(p hbasemodel.Phase, problem string, cause error) {
 	l.mu.Lock()
 	was := l.state
 	if was.Phase != p {
@@ -278,14 +278,14 @@ func (l *Lookout) enter(p hbasemodel.Phase, problem string, cause error) {
 	}
 }
 
-// State says how the Lookout stands with its quorum.
-func (l *Lookout) State() hbasemodel.State {
+// State says how the Monitor stands with its quorum.
+func (l *Monitor) State() hbasemodel.State {
 	state := l.ownState()
 	state.Hidden = l.hiddenNote()
 	return state
 }
 
-func (l *Lookout) ownState() hbasemodel.State {
+func (l *Monitor) ownState() hbasemodel.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	state, failed := l.state, l.failed()
@@ -294,16 +294,16 @@ func (l *Lookout) ownState() hbasemodel.State {
 }
 
 // Model gives the clusters' views and events.
-func (l *Lookout) Model() *hbasemodel.Model { return l.model }
+func (l *Monitor) Model() *hbasemodel.Model { return l.model }
 
 // Now is the time at the quorum: the present, or the moment of the past that is shown.
-func (l *Lookout) Now() time.Time { return l.o.Now() }
+func (l *Monitor) Now() time.Time { return l.o.Now() }
 
 // IsPast says that a moment of the past is shown, at which Now stands still.
-func (l *Lookout) IsPast() bool { return l.o.Past != nil }
+func (l *Monitor) IsPast() bool { return l.o.Past != nil }
 
 // Latest is who sees the same quorum as it is, or as it was last.
-func (l *Lookout) Latest() *Lookout {
+func (l *Monitor) Latest() *Monitor {
 	if l.o.Present != nil {
 		return l.o.Present
 	}
@@ -311,7 +311,7 @@ func (l *Lookout) Latest() *Lookout {
 }
 
 // Quorum returns what is watched, or nil for a Public view.
-func (l *Lookout) Quorum() hbasemodel.Quorum {
+func (l *Monitor) Quorum() hbasemodel.Quorum {
 	if l.visitor {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // watched runs a lookout over a quorum, in a bubble where time is free.
-func watched(t *testing.T, prepare func(f *sourcetest.Quorum), test func(t *testing.T, l *Lookout, f *sourcetest.Quorum)) {
+func watched(t *testing.T, prepare func(f *sourcetest.Quorum), test func(t *testing.T, l *Monitor, f *sourcetest.Quorum)) {
 	synctest.Test(t, func(t *testing.T) {
 		f := quiet()
 		prepare(f)
@@ -52,7 +52,7 @@ func rules(a *doctor.Anomalies) string {
 }
 
 // news gives the anomalies' events after the one with the id.
-func news(l *Lookout, after uint64) []string {
+func news(l *Monitor, after uint64) []string {
 	texts := []string{}
 	for _, e := range l.Model().Events(after, 4096).Events {
 		if strings.HasPrefix(string(e.Kind), "anomaly-") {
@@ -63,7 +63,7 @@ func news(l *Lookout, after uint64) []string {
 }
 
 func TestPhases(t *testing.T) {
-	watched(t, func(f *sourcetest.Quorum) { f.Go(errBroken) }, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, func(f *sourcetest.Quorum) { f.Go(errBroken) }, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		if s := l.State(); s.Phase != Gone || s.Problem != errBroken.Error() {
 			t.Fatalf("at first %+v", s)
 		}
@@ -114,7 +114,7 @@ func TestStarting(t *testing.T) {
 
 // An anomaly is told when it has lasted, once, and taken back.
 func TestRaisedAndCleared(t *testing.T) {
-	watched(t, cluster, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, cluster, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		last := l.Model().LastEvent()
 		pass(time.Minute)
 		a, err := l.Anomalies("/hbase")
@@ -147,7 +147,7 @@ func TestGoneAndBack(t *testing.T) {
 	watched(t, func(f *sourcetest.Quorum) {
 		cluster(f)
 		f.Put("/hbase/rs/whatever", nil, 1)
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(time.Second)
 		last := l.Model().LastEvent()
 		f.Go(errBroken)
@@ -201,7 +201,7 @@ func TestLogsOnce(t *testing.T) {
 // What happened once is found by the events, and a cluster that is gone takes its
 // anomalies along.
 func TestEventsAndLostClusters(t *testing.T) {
-	watched(t, cluster, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, cluster, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		f.Put("/hbase/hbaseid", payload.Encode("master:16000", payload.ClusterID{ID: "b"}), 0)
 		pass(2 * time.Second)
 		if a, err := l.Anomalies("/hbase"); err != nil || rules(a) != "T5 /hbase/hbaseid" {
@@ -222,7 +222,7 @@ func TestAsking(t *testing.T) {
 	watched(t, func(f *sourcetest.Quorum) {
 		cluster(f)
 		f.Refuse(fmt.Errorf("%w: try hquorum", hbasemodel.ErrNotTold), sourcetest.AskTraffic)
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		for range 100 {
 			f.Put("/hbase/table/t", payload.Encode("master:16000", payload.Table{}), 0)
 			pass(100 * time.Millisecond)
@@ -257,7 +257,7 @@ func TestFlakyAnswers(t *testing.T) {
 	watched(t, func(f *sourcetest.Quorum) {
 		cluster(f)
 		f.Meet(hbasemodel.Session{ID: 1, Address: "10.0.0.1:9", Connected: true, TimeoutMs: 10_000})
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(2 * time.Second)
 		last := l.Model().LastEvent()
 		f.Refuse(errBroken, sourcetest.AskSessions)
@@ -283,7 +283,7 @@ func TestSlowAnswers(t *testing.T) {
 	watched(t, func(f *sourcetest.Quorum) {
 		cluster(f)
 		f.Slow(8 * time.Second)
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(2 * time.Second)
 		f.Put("/hbase/rs/whatever", nil, 1)
 		pass(500 * time.Millisecond)
@@ -295,7 +295,7 @@ func TestSlowAnswers(t *testing.T) {
 
 // Whoever waits hears of changes at once, and of many as of few.
 func TestChanges(t *testing.T) {
-	watched(t, cluster, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, cluster, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(10 * time.Second)
 		quiet := l.Changes()
 		pass(10 * time.Second)
@@ -336,7 +336,7 @@ func TestChanges(t *testing.T) {
 
 // Of a cluster that was found just now anomalies are known at once.
 func TestAnomaliesAtOnce(t *testing.T) {
-	watched(t, func(*sourcetest.Quorum) {}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	watched(t, func(*sourcetest.Quorum) {}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		cluster(f)
 		f.Put("/hbase/rs/whatever", nil, 1)
 		synctest.Wait()

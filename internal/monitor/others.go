@@ -21,7 +21,7 @@ const (
 
 // Others searches the tree for other programs, level by level. The error matches ErrAway, or says why the quorum could
 // not answer.
-func (l *Lookout) Others(ctx context.Context) (*apitypes.Others, error) {
+func (l *Monitor) Others(ctx context.Context) (*apitypes.Others, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (l *Lookout) Others(ctx context.Context) (*apitypes.Others, error) {
 }
 
 // searchAt adds the programs that keep their znodes at a path, and returns the names of the other children.
-func (l *Lookout) searchAt(r *reader, at string, found *apitypes.Others) []string {
+func (l *Monitor) searchAt(r *reader, at string, found *apitypes.Others) []string {
 	r.hidden = false
 	names := r.children(at)
 	if r.hidden && l.visitor {

@@ -54,7 +54,7 @@ func (p *player) Ready(zxid int64, at time.Time) {
 }
 
 // sink returns the sink that follows the quorum until ctx ends.
-func (l *Lookout) sink(ctx context.Context) hbasemodel.Sink {
+func (l *Monitor) sink(ctx context.Context) hbasemodel.Sink {
 	s := sink{l.model, l}
 	if l.o.Past == nil {
 		return s

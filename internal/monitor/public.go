@@ -17,18 +17,18 @@ import (
 // stay, and each answer says what it lacks. The handlers of packages api and dashboard serve only this view.
 //
 // With Options.OwnSession, and for the result of Unrestricted, Public returns l itself. Run l, not its views.
-func (l *Lookout) Public() *Lookout {
+func (l *Monitor) Public() *Monitor {
 	if source, polls := l.o.Quorum.(interface{ RecheckACLs() }); polls && !l.o.OwnSession {
 		source.RecheckACLs()
 	}
 	return l.public()
 }
 
-func (l *Lookout) public() *Lookout {
+func (l *Monitor) public() *Monitor {
 	if l.o.OwnSession || l.visitor {
 		return l
 	}
-	v := l.view((*Lookout).public)
+	v := l.view((*Monitor).public)
 	v.visitor = true
 	v.model = v.publicView(l.model)
 	return v
@@ -36,17 +36,17 @@ func (l *Lookout) public() *Lookout {
 
 // Unrestricted returns a view of l that hides nothing because of ACLs. Give it to a handler only if all who can reach
 // that have logged in. A Public view stays as it is.
-func (l *Lookout) Unrestricted() *Lookout {
+func (l *Monitor) Unrestricted() *Monitor {
 	if l.visitor {
 		return l
 	}
-	v := l.view((*Lookout).Unrestricted)
+	v := l.view((*Monitor).Unrestricted)
 	v.o.OwnSession = true
 	return v
 }
 
 // view returns a copy of l that has the same kind of view of the present.
-func (l *Lookout) view(of func(*Lookout) *Lookout) *Lookout {
+func (l *Monitor) view(of func(*Monitor) *Monitor) *Monitor {
 	v := *l
 	if l.o.Present != nil {
 		v.o.Present = of(l.o.Present)
@@ -55,7 +55,7 @@ func (l *Lookout) view(of func(*Lookout) *Lookout) *Lookout {
 }
 
 // publicView returns what the reader of l may see of a model of the same quorum.
-func (l *Lookout) publicView(m *hbasemodel.Model) *hbasemodel.Model {
+func (l *Monitor) publicView(m *hbasemodel.Model) *hbasemodel.Model {
 	if !l.visitor {
 		return m
 	}
@@ -67,7 +67,7 @@ func (l *Lookout) publicView(m *hbasemodel.Model) *hbasemodel.Model {
 }
 
 // hiddenNote returns State.Hidden.
-func (l *Lookout) hiddenNote() string {
+func (l *Monitor) hiddenNote() string {
 	if !l.visitor || !l.model.HasSecrets() && !l.ancestors.anyDenied() && !l.Latest().ancestors.anyDenied() {
 		return ""
 	}
@@ -104,7 +104,7 @@ func errHidden(path string) error {
 
 // hidePorts removes what a session says about the ports of its process, unless all its znodes belong to a cluster
 // that the reader of l sees. Call it after Roles, and before the znodes are withheld.
-func (l *Lookout) hidePorts(s *hbasemodel.Session) {
+func (l *Monitor) hidePorts(s *hbasemodel.Session) {
 	foreign := func(at string) bool { return !znodepaths.Within(at, s.Cluster) }
 	if l.visitor && (s.Cluster == "" || slices.ContainsFunc(s.Ephemerals, foreign) && l.hiddenNote() != "") {
 		s.Unreachable, s.Unseen = nil, ""
@@ -117,7 +117,7 @@ func withhold[R any](s *survey, t *apitypes.Completeness, rows []R, pathOf func(
 		return rows
 	}
 	shown := slices.DeleteFunc(slices.Clone(rows), func(r R) bool { return !s.mayName(pathOf(r)) })
-	noteHidden(t, len(rows) - len(shown))
+	noteHidden(t, len(rows)-len(shown))
 	return shown
 }
 

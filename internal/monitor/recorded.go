@@ -12,7 +12,7 @@ import (
 )
 
 // records returns what the logbook knows from a time until the moment that a view of the past shows.
-func (l *Lookout) records(from time.Time) map[string]incident.LogRecord {
+func (l *Monitor) records(from time.Time) map[string]incident.LogRecord {
 	switch {
 	case l.book == nil || !l.IsPast() || !l.o.Past.There():
 		return nil
@@ -86,7 +86,7 @@ func (a *assessment) over(r incident.LogRecord) []incident.Problem {
 }
 
 // reportRecorded adds events for the recorded problems that a replay of the znodes cannot find.
-func (l *Lookout) reportRecorded() {
+func (l *Monitor) reportRecorded() {
 	events := l.model.Events(0, math.MaxInt).Events
 	events = slices.DeleteFunc(events, func(e hbasemodel.Event) bool { return e.Kind != hbasemodel.AnomalyRaised })
 	for cluster, r := range l.records(l.Now()) {

@@ -38,7 +38,7 @@ func outlineOf(s *hbasemodel.Snapshot) outline {
 	return o
 }
 
-// logbookOf returns the logbook that a Lookout writes, or reads if it shows the past. It returns nil if there is none.
+// logbookOf returns the logbook that a Monitor writes, or reads if it shows the past. It returns nil if there is none.
 func logbookOf(o Options) *incident.FindingLog {
 	switch holder, holds := o.Quorum.(incident.LogHolder); {
 	case o.Present != nil:
@@ -51,10 +51,10 @@ func logbookOf(o Options) *incident.FindingLog {
 }
 
 // recordCluster gives the logbook an examination of a cluster.
-func (l *Lookout) recordCluster(c *doctor.Case, v doctor.Verdict, r *doctor.Report) {
+func (l *Monitor) recordCluster(c *doctor.Input, v doctor.Verdict, r *doctor.Report) {
 	v.LeftAlone = nil // it can have thousands of tables, and Omitted sums them up
 	d := details{Verdict: v, Outline: outlineOf(c.Snapshot)}
-	x := incident.Examination{Cluster: c.Snapshot.Cluster.Parent, At: c.Now}
+	x := incident.Evaluation{Cluster: c.Snapshot.Cluster.Parent, At: c.Now}
 	if m := c.Snapshot.Masters.Active; m != nil && m.Readiness != nil {
 		x.Masters = map[int64]*hbasemodel.Readiness{m.Origin.Czxid: m.Readiness}
 	}
@@ -63,7 +63,7 @@ func (l *Lookout) recordCluster(c *doctor.Case, v doctor.Verdict, r *doctor.Repo
 	l.record(x, r)
 }
 
-func (l *Lookout) record(x incident.Examination, r *doctor.Report) {
+func (l *Monitor) record(x incident.Evaluation, r *doctor.Report) {
 	if l.book == nil {
 		return
 	}
@@ -73,7 +73,7 @@ func (l *Lookout) record(x incident.Examination, r *doctor.Report) {
 }
 
 // announce logs the problems that have begun or ended. It takes and returns those whose end is still to be logged.
-func (l *Lookout) announce(open, found []doctor.Anomaly, now time.Time) (still []doctor.Anomaly) {
+func (l *Monitor) announce(open, found []doctor.Anomaly, now time.Time) (still []doctor.Anomaly) {
 	about := func(e *zerolog.Event, a doctor.Anomaly) *zerolog.Event {
 		if a.Cluster != "" {
 			e = e.Str("cluster", a.Cluster)

@@ -25,7 +25,7 @@ const (
 const rightsTimeout = 2 * time.Second
 
 // requiresLogin reports whether the quorum serves no client without a login.
-func (l *Lookout) requiresLogin() bool { return requiresLogin(l.Latest().o.Quorum) }
+func (l *Monitor) requiresLogin() bool { return requiresLogin(l.Latest().o.Quorum) }
 
 func requiresLogin(q hbasemodel.Quorum) bool {
 	teller, tells := q.(interface{ RequiresLogin() bool })
@@ -33,7 +33,7 @@ func requiresLogin(q hbasemodel.Quorum) bool {
 }
 
 // rightTo asks the quorum.
-func (l *Lookout) rightTo(ctx context.Context, at string) right {
+func (l *Monitor) rightTo(ctx context.Context, at string) right {
 	if l.requiresLogin() || l.whole.model.Protects(at) {
 		return denied
 	}
@@ -52,7 +52,7 @@ func (l *Lookout) rightTo(ctx context.Context, at string) right {
 }
 
 // protectedLater reports whether a znode of the past has been protected since. If it is still there, its ACL decides.
-func (l *Lookout) protectedLater(ctx context.Context, at string) bool {
+func (l *Monitor) protectedLater(ctx context.Context, at string) bool {
 	files, knows := l.o.Quorum.(interface {
 		ProtectedLater(ctx context.Context, path string, present *hbasemodel.Stat) bool
 	})
@@ -75,7 +75,7 @@ func everyAncestor(at string, is func(dir string) bool) bool {
 
 // survey finds out for one answer what a client without a login may read. It asks once for each znode.
 type survey struct {
-	l     *Lookout
+	l     *Monitor
 	ctx   context.Context
 	until time.Time // zero for no limit
 	known map[string]bool
@@ -85,7 +85,7 @@ type survey struct {
 	then bool
 }
 
-func (l *Lookout) survey(ctx context.Context) *survey {
+func (l *Monitor) survey(ctx context.Context) *survey {
 	s := l.patientSurvey(ctx)
 	if !l.IsPast() { // reading the history takes longer, but its ACLs come from this process
 		s.until = time.Now().Add(rightsTimeout)
@@ -94,7 +94,7 @@ func (l *Lookout) survey(ctx context.Context) *survey {
 }
 
 // patientSurvey returns a survey that only ctx limits, for an answer that cannot do without a row.
-func (l *Lookout) patientSurvey(ctx context.Context) *survey {
+func (l *Monitor) patientSurvey(ctx context.Context) *survey {
 	return &survey{
 		l: l, ctx: ctx, known: map[string]bool{}, absent: map[string]bool{}, then: l.IsPast() && l.o.Past.There(),
 	}
@@ -172,14 +172,14 @@ func (a *ancestors) anyDenied() bool {
 }
 
 // lists reports whether a client without a login can find a cluster's parent, by ACLs that are no older than maxAge.
-func (l *Lookout) lists(parent string, maxAge time.Duration) bool {
+func (l *Monitor) lists(parent string, maxAge time.Duration) bool {
 	return everyAncestor(parent, func(dir string) bool {
 		return max(l.rightAbove(dir, maxAge), l.Latest().rightAbove(dir, maxAge)) == granted
 	})
 }
 
 // rightAbove returns the last known right to an ancestor of a cluster.
-func (l *Lookout) rightAbove(dir string, maxAge time.Duration) right {
+func (l *Monitor) rightAbove(dir string, maxAge time.Duration) right {
 	last := l.ancestors.get(dir)
 	if time.Since(last.at) < maxAge {
 		return last.right
@@ -197,7 +197,7 @@ func (l *Lookout) rightAbove(dir string, maxAge time.Duration) right {
 }
 
 // noteAncestors reads the ACLs above a cluster while they can be read. HBase below the root needs none.
-func (l *Lookout) noteAncestors(c *hbasemodel.Cluster) {
+func (l *Monitor) noteAncestors(c *hbasemodel.Cluster) {
 	if !l.o.OwnSession && !l.IsPast() && (path.Dir(c.Parent) != "/" || !c.HasHBase()) {
 		l.lists(c.Parent, askAgain)
 	}

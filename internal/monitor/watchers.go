@@ -27,7 +27,7 @@ func (w *Watchers) Limits() string {
 }
 
 // Watchers lists the watches of all members' clients. It returns the same errors as Znode, but the path need not exist.
-func (l *Lookout) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watchers, error) {
+func (l *Monitor) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watchers, error) {
 	if err := f.Validate(); err != nil {
 		return nil, err
 	}
@@ -45,8 +45,8 @@ func (l *Lookout) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watc
 		return nil, err
 	}
 	w.Rows, w.Missing, w.DataOnly = append(w.Rows, own.Rows...), own.Missing, own.DataOnly
-	if l.o.Census != nil {
-		others, missing := l.o.Census.Watchers(ctx, f)
+	if l.o.PeerStatus != nil {
+		others, missing := l.o.PeerStatus.Watchers(ctx, f)
 		w.Rows, w.Missing = append(w.Rows, others...), missing
 	}
 	slices.SortFunc(w.Rows, sourceapi.CompareWatches)

@@ -18,7 +18,7 @@ import (
 // the public view, and so cannot name anything else. The first doctor alone decides what is wrong.
 type wording struct {
 	generation int // see hbasemodel.Secrecy
-	examiner   *doctor.Examiner
+	examiner   *doctor.Evaluator
 
 	mu       sync.Mutex
 	twins    map[findingKey]doctor.Anomaly // the second doctor's findings, by the first one's
@@ -41,21 +41,21 @@ func byStart(a doctor.Anomaly) findingKey {
 const maxTwins = 8192
 
 // wordingOf returns the wording of a cluster, or nil if it has none. The result may be out of date.
-func (l *Lookout) wordingOf(parent string) *wording {
+func (l *Monitor) wordingOf(parent string) *wording {
 	w, _ := l.wordings.Load(parent)
 	found, _ := w.(*wording)
 	return found
 }
 
 // forgetWords frees the wording of a cluster that is gone. Its events still count as having secrets.
-func (l *Lookout) forgetWords(parent string) {
+func (l *Monitor) forgetWords(parent string) {
 	if l.wordingOf(parent) != nil {
 		l.wordings.Store(parent, &wording{generation: -1})
 	}
 }
 
 // reword lets the second doctor examine a case, if the first one's report may name something protected.
-func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment) {
+func (l *Monitor) reword(x doctor.Input, report *doctor.Report, found *assessment) {
 	parent, v := found.Cluster, l.public()
 	generation, w := v.model.Secrecy(parent).Generation, l.wordingOf(parent)
 	rights := v.survey(context.Background())
@@ -69,7 +69,7 @@ func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment
 		return
 	}
 	if w == nil || w.generation != generation {
-		w = &wording{generation: generation, examiner: doctor.NewExaminer(*l.o.Thresholds)}
+		w = &wording{generation: generation, examiner: doctor.NewEvaluator(*l.o.Thresholds)}
 		l.wordings.Store(parent, w)
 	}
 	var err error
@@ -89,7 +89,7 @@ func (l *Lookout) reword(x doctor.Case, report *doctor.Report, found *assessment
 		v.hidePorts(s)
 		s.Ephemerals = nil
 	}
-	second := w.examiner.Examine(&x)
+	second := w.examiner.Evaluate(&x)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.evidence = gather(&x); w.twins == nil || len(w.twins) > maxTwins {
@@ -128,13 +128,13 @@ func (s *survey) namesProtected() func(doctor.Anomaly) bool {
 }
 
 // hasSecrets reports whether the first doctor's words about a cluster may name something protected.
-func (l *Lookout) hasSecrets(parent string) bool {
+func (l *Monitor) hasSecrets(parent string) bool {
 	return l.model.Secrecy(parent).Generation > 0 || l.wordingOf(parent) != nil || l.Latest().wordingOf(parent) != nil
 }
 
 // twin returns the second doctor's words for a finding.
-func (l *Lookout) twin(a doctor.Anomaly) (doctor.Anomaly, bool) {
-	for _, of := range []*Lookout{l, l.Latest()} {
+func (l *Monitor) twin(a doctor.Anomaly) (doctor.Anomaly, bool) {
+	for _, of := range []*Monitor{l, l.Latest()} {
 		if w := of.wordingOf(a.Cluster); w != nil && w.generation == of.model.Secrecy(a.Cluster).Generation {
 			if twin, known := w.get(a); known {
 				return twin, true
@@ -167,7 +167,7 @@ func (w *wording) lastEvidence() doctor.Verdict {
 const hiddenSubject = "(hidden)"
 
 // publicFinding returns a finding for the reader of l. Its rule, severity and times stay as they are.
-func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
+func (l *Monitor) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 	if !l.visitor || !l.hasSecrets(a.Cluster) && !s.namesProtected()(a) {
 		return a
 	}
@@ -192,7 +192,7 @@ func (l *Lookout) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
 }
 
 // publicNote implements hbasemodel.Visitor.Note.
-func (l *Lookout) publicNote(e hbasemodel.Event) string {
+func (l *Monitor) publicNote(e hbasemodel.Event) string {
 	a := doctor.Anomaly{Cluster: e.Cluster, Rule: e.Name, Message: e.Note}
 	var forgotten bool
 	a.Znodes, forgotten = l.quoted.get(a)
@@ -207,7 +207,7 @@ func (l *Lookout) publicNote(e hbasemodel.Event) string {
 }
 
 // publicAssessment replaces what a visitor may not see of an assessment, whose slices it does not change.
-func (l *Lookout) publicAssessment(a *assessment) {
+func (l *Monitor) publicAssessment(a *assessment) {
 	s := l.survey(context.Background())
 	for _, rows := range []*[]doctor.Anomaly{&a.Rows, &a.Pending, &a.Silenced} {
 		*rows = slices.Clone(*rows)

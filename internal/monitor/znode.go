@@ -72,15 +72,15 @@ type Decoded struct {
 
 // Znode asks for the znode at path. The error matches hbasemodel.ErrNoZnode,
 // hbasemodel.ErrHidden, hbasemodel.ErrBadPath or ErrAway, or says why the quorum could not answer.
-func (l *Lookout) Znode(ctx context.Context, path string) (*Znode, error) {
+func (l *Monitor) Znode(ctx context.Context, path string) (*Znode, error) {
 	return Znodes(l)(ctx, path)
 }
 
-// ZnodeFunc is Lookout.Znode for one goroutine.
+// ZnodeFunc is Monitor.Znode for one goroutine.
 type ZnodeFunc = func(ctx context.Context, path string) (*Znode, error)
 
 // Znodes returns l.Znode for an answer with many znodes. It reads the ACL of each ancestor only once.
-func Znodes(l *Lookout) ZnodeFunc {
+func Znodes(l *Monitor) ZnodeFunc {
 	s := l.patientSurvey(context.Background())
 	return func(ctx context.Context, path string) (*Znode, error) {
 		if err := l.away(); err != nil {
@@ -96,7 +96,7 @@ func Znodes(l *Lookout) ZnodeFunc {
 }
 
 // Data returns all the data of a znode. It returns the same errors as Znode, and hbasemodel.ErrHidden for a secret.
-func (l *Lookout) Data(ctx context.Context, path string) ([]byte, error) {
+func (l *Monitor) Data(ctx context.Context, path string) ([]byte, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (l *Lookout) Data(ctx context.Context, path string) ([]byte, error) {
 }
 
 // show says what a znode means, without secrets.
-func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
+func (l *Monitor) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 	if children == nil {
 		children = []string{}
 	}
@@ -145,7 +145,7 @@ func (l *Lookout) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 }
 
 // hiddenNow reports of a znode of the past whether not everybody may read it now, or could before its deletion.
-func (l *Lookout) hiddenNow(path string) bool {
+func (l *Monitor) hiddenNow(path string) bool {
 	r := absent
 	if l.o.Present != nil {
 		r = l.o.Present.rightTo(context.Background(), path)
@@ -154,7 +154,7 @@ func (l *Lookout) hiddenNow(path string) bool {
 }
 
 // clusterOf finds the cluster that a path is in.
-func (l *Lookout) clusterOf(path string) (parent, rel string, ok bool) {
+func (l *Monitor) clusterOf(path string) (parent, rel string, ok bool) {
 	for _, c := range l.model.Clusters() {
 		rest, below := strings.CutPrefix(path, c.Parent)
 		if below && (rest == "" || rest[0] == '/') && len(c.Parent) > len(parent) {
@@ -193,7 +193,7 @@ func secret(path string) bool {
 }
 
 // showsData reports whether the reader of l may see a znode's data as it is.
-func (l *Lookout) showsData(z *hbasemodel.Znode) bool {
+func (l *Monitor) showsData(z *hbasemodel.Znode) bool {
 	return l.o.OwnSession || z.Public() && !l.hiddenNow(z.Path)
 }
 

@@ -26,7 +26,7 @@ func TestZnode(t *testing.T) {
 		f.Put("/bytes", []byte{0, 1, 0xfe}, 0)
 		f.Put("/long", []byte("x"+strings.Repeat("é", 4000)), 0)
 		f.SetACL("/zoo", hbasemodel.ACLEntry{Scheme: "digest", ID: "joe:" + secretText, Perms: "cdrwa"}, hbasemodel.ACLEntry{Scheme: "world", ID: "anyone", Perms: "r"})
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(time.Second)
 		get := func(path string) *Znode {
 			t.Helper()
@@ -91,7 +91,7 @@ func TestSecrets(t *testing.T) {
 		for path, data := range paths {
 			f.Put(path, data, 0)
 		}
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(time.Second)
 		for path := range paths {
 			z, err := l.Znode(t.Context(), path)
@@ -133,7 +133,7 @@ func TestDataForOthers(t *testing.T) {
 			f.SetACL(path, acl...)
 		}
 		f.SetACL("/hbase/master", owner)
-	}, func(t *testing.T, l *Lookout, f *sourcetest.Quorum) {
+	}, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(time.Second)
 		for path, hidden := range map[string]bool{"/vault": true, "/hbase/custom": true, "/mute": true, "/shown": false} {
 			z, err := l.Znode(t.Context(), path)

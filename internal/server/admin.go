@@ -176,7 +176,7 @@ func (p *process) logAdmin() {
 var began = time.Now()
 
 // serveAdmin makes the admin port serve health, metrics, and the lookout's view of the quorum.
-func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *monitor.Lookout, members memberMetrics) {
+func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *monitor.Monitor, members memberMetrics) {
 	files := replay.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
 	files.Corrected, files.KeepDepartures = shimsource.Corrector(p.server.Server), p.Config.KeepDepartures
 	networks, _ := p.Config.Networks() // validated at the start
@@ -195,7 +195,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *m
 	})
 	p.whenClosed(site.Close)
 	b := p.server.Backend
-	addAdmin(site.Present, web.ByAudience(seen, func(view *monitor.Lookout, trusted bool) http.Handler {
+	addAdmin(site.Present, web.ByAudience(seen, func(view *monitor.Monitor, trusted bool) http.Handler {
 		words := p.server.Words()
 		if !trusted {
 			words = words.Public()

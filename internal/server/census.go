@@ -37,7 +37,7 @@ import (
 const historyPath = "/history"
 
 // startCensus starts tracking the other members, and filling the gaps in this server's history from theirs.
-func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*peerstatus.Census, error) {
+func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*peerstatus.Collector, error) {
 	own, err := shimsource.New(p.server.Server)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func shareHistory(dir string) http.Handler {
 	})
 }
 
-func askForHistory(c *peerstatus.Census) func(context.Context, history.Request, func(io.Reader) error) error {
+func askForHistory(c *peerstatus.Collector) func(context.Context, history.Request, func(io.Reader) error) error {
 	return func(ctx context.Context, request history.Request, read func(io.Reader) error) error {
 		const transferTimeout = 10 * time.Minute
 		ctx, cancel := context.WithTimeout(ctx, transferTimeout)
@@ -204,7 +204,7 @@ var (
 
 // memberMetrics exports the quorum's identity and member counts.
 type memberMetrics struct {
-	census *peerstatus.Census
+	census *peerstatus.Collector
 	name   string
 }
 

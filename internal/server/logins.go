@@ -23,7 +23,7 @@ type logins struct {
 	name   string
 	sasl   sasl.Options
 	own    sourceapi.TrafficRecorder
-	census *peerstatus.Census
+	census *peerstatus.Collector
 }
 
 // ServeHTTP implements http.Handler.

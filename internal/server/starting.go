@@ -101,9 +101,9 @@ func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
 		own := membership.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
 		own.Condition.Causes = membership.Unready | membership.Unexplained
-		return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
+		return doctor.EvaluateMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 	}
-	lost := doctor.ExamineMembers(&membership.Membership{Survives: -1}, time.Now())[0]
+	lost := doctor.EvaluateMembers(&membership.Membership{Survives: -1}, time.Now())[0]
 	lost.Summary = "This member cannot start"
 	lost.Message = lost.Summary + ": " + reason.text + "."
 	return []doctor.Anomaly{lost}
@@ -115,5 +115,5 @@ func portProblems(taken error) []doctor.Anomaly {
 	if taken != nil {
 		own.PortProblem = portCause(taken)
 	}
-	return doctor.ExamineMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
+	return doctor.EvaluateMembers(&membership.Membership{Members: []membership.Member{own}}, time.Now())
 }

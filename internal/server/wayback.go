@@ -26,7 +26,7 @@ type wayBack struct {
 	keys   peerstatus.Keys
 	name   string                                      // of this member
 	paused func(command string, from, until time.Time) // records a period in which no client was served
-	// ask requests a path from the other members, as peerstatus.Census.Each does.
+	// ask requests a path from the other members, as peerstatus.Collector.Each does.
 	ask func(ctx context.Context, path string, read func(io.Reader) error) error
 }
 

@@ -19,7 +19,7 @@ func Trusted(next http.Handler) http.Handler {
 
 // ByAudience returns a handler that answers each request from the view of l that it may see. It calls serve once for
 // each view, when that is first needed.
-func ByAudience(l *monitor.Lookout, serve func(view *monitor.Lookout, trusted bool) http.Handler) http.Handler {
+func ByAudience(l *monitor.Monitor, serve func(view *monitor.Monitor, trusted bool) http.Handler) http.Handler {
 	visitors := l.Public() // at once, so that it follows the ACLs from the start
 	public := sync.OnceValue(func() http.Handler { return serve(visitors, false) })
 	whole := sync.OnceValue(func() http.Handler { return serve(l.Unrestricted(), true) })

@@ -22,7 +22,7 @@ import (
 )
 
 // answered returns a lookout of an HBase whose servers have given answers with names that begin with "zz_".
-func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Lookout, *Site) {
+func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Monitor, *Site) {
 	q := apitest.Furnished()
 	l := apitest.Watched(t, q, "/hbase")
 	site := New(t.Context(), Options{Lookout: l, HBase: rpc, Log: zerolog.Nop()})
@@ -60,7 +60,7 @@ func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Lookout, *Site) {
 		LeftAlone:     map[string]string{"zz_unread": "a read might run the coprocessor zz_class"},
 	})
 	abortServer(q)
-	l.Reexamine()
+	l.Reevaluate()
 	return l, site
 }
 
@@ -83,7 +83,7 @@ func everything(h http.Handler) string {
 	return all.String()
 }
 
-func mount(l *monitor.Lookout) http.Handler {
+func mount(l *monitor.Monitor) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/v1/", api.Handler((*front.Lookout)(l), api.Options{}))
 	mux.Handle("/", dashboard.Handler(l, dashboard.Options{}))
@@ -136,10 +136,10 @@ func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 	hbase := fakehbase.Start(t)
 	hbase.Stock(apitest.RS1, apitest.RS2)
 	l := apitest.Looking(t, hbase.Meta, hbase.Master)
-	lookups := l.Atlas()
-	expect := func(l *monitor.Lookout, a *regions.Atlas, want int) {
+	lookups := l.Locators()
+	expect := func(l *monitor.Monitor, a *regions.Pool, want int) {
 		t.Helper()
-		l.UseAtlas(a)
+		l.UseLocators(a)
 		for view := range strings.FieldsSeq("schema schema/orders tables/orders/regions locate?table=orders") {
 			w := apitest.Ask(api.Handler((*front.Lookout)(l), api.Options{}), "/v1/clusters/hbase/"+view)
 			if w.Code != want {

@@ -48,7 +48,7 @@ func noError(tb testing.TB, err error) {
 type watcher struct {
 	visitor
 	server *zkserver.Server
-	seen   *monitor.Lookout
+	seen   *monitor.Monitor
 	log    strings.Builder // read it only after stop
 	stop   func()
 }
@@ -103,7 +103,7 @@ func (w *watcher) answer(t *testing.T, lasts time.Duration, unavailable string) 
 		census := &hbasemodel.Census{At: time.Now(), Expires: time.Now().Add(time.Hour)}
 		noError(t, json.Unmarshal([]byte(unavailable), &census.Unavailable))
 		w.seen.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: master, Census: census})
-		w.seen.Reexamine()
+		w.seen.Reevaluate()
 	}
 }
 
@@ -217,7 +217,7 @@ func writeWeek(b *testing.B, dir string, began time.Time) {
 	noError(b, log.Close())
 	book, words := incident.NewFindingLog(incident.LogOptions{Dir: dir, Age: week, Size: history.FindingsSize(1e9)}), "some words "
 	for n := range 10_000 {
-		x := incident.Examination{Cluster: "/hbase", At: began.Add(time.Duration(n+1) * time.Minute)}
+		x := incident.Evaluation{Cluster: "/hbase", At: began.Add(time.Duration(n+1) * time.Minute)}
 		x.State, x.Expires = "critical", x.At.Add(time.Minute)
 		x.Details = fmt.Appendf(nil, `{"verdict":{"advice":%q}}`, strings.Repeat(words, 30))
 		x.Found = []doctor.Anomaly{{

@@ -24,10 +24,10 @@ var (
 )
 
 // problems exports the doctor's results as metrics.
-type problems struct{ seen *monitor.Lookout }
+type problems struct{ seen *monitor.Monitor }
 
 // Metrics returns a collector of the verdict and the findings for each cluster.
-func Metrics(l *monitor.Lookout) prometheus.Collector { return problems{l} }
+func Metrics(l *monitor.Monitor) prometheus.Collector { return problems{l} }
 
 // Describe implements prometheus.Collector.
 func (problems) Describe(out chan<- *prometheus.Desc) {

@@ -40,10 +40,10 @@ const (
 // pastViews serves the past. A request with at=TIME sees the quorum as it was at that time.
 type pastViews struct {
 	o       replay.Options // At is set for each view
-	present *monitor.Lookout
+	present *monitor.Monitor
 	life    context.Context
 	// serve returns the handler for one moment.
-	serve func(l *monitor.Lookout) http.Handler
+	serve func(l *monitor.Monitor) http.Handler
 
 	turn chan struct{} // capacity 1; held by the request that reads the files
 
@@ -66,7 +66,7 @@ type pastView struct {
 	context.Context
 	at      string // the requested point, as a string
 	quorum  *replay.Quorum
-	lookout *monitor.Lookout
+	lookout *monitor.Monitor
 	handler http.Handler
 	end     context.CancelFunc
 	unused  *time.Timer // ends the view after idleTimeout
@@ -128,8 +128,8 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 }
 
 // recent returns dashboard.Options.Recent, for visitors or for trusted readers.
-func (m *pastViews) recent(trusted bool) func(context.Context) (*monitor.Lookout, func(), error) {
-	return func(ctx context.Context) (l *monitor.Lookout, end func(), err error) {
+func (m *pastViews) recent(trusted bool) func(context.Context) (*monitor.Monitor, func(), error) {
+	return func(ctx context.Context) (l *monitor.Monitor, end func(), err error) {
 		asked := time.Now()
 		if end, err = m.awaitTurn(ctx); err != nil {
 			return nil, nil, err
@@ -263,10 +263,10 @@ func oldestIn(dir string) func() time.Time {
 
 // newPastViews returns the views of the history that o names. It ignores o.At. present is the lookout for the
 // quorum's current or last known state.
-func newPastViews(ctx context.Context, present *monitor.Lookout, o replay.Options, log zerolog.Logger) *pastViews {
+func newPastViews(ctx context.Context, present *monitor.Monitor, o replay.Options, log zerolog.Logger) *pastViews {
 	return &pastViews{
 		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
-		serve: func(l *monitor.Lookout) http.Handler { return show(ctx, l, o.Dir, nil, log) },
+		serve: func(l *monitor.Monitor) http.Handler { return show(ctx, l, o.Dir, nil, log) },
 	}
 }
 

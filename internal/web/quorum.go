@@ -10,10 +10,10 @@ import (
 var quorumProblems = prometheus.NewDesc("hquorum_quorum_problems",
 	"Problems of the quorum itself that this rule of the doctor finds.", []string{"rule", "name"}, nil)
 
-type ownProblems struct{ seen *monitor.Lookout }
+type ownProblems struct{ seen *monitor.Monitor }
 
 // QuorumMetrics returns a collector of the findings about the quorum itself. l must have a census.
-func QuorumMetrics(l *monitor.Lookout) prometheus.Collector { return ownProblems{l} }
+func QuorumMetrics(l *monitor.Monitor) prometheus.Collector { return ownProblems{l} }
 
 // Describe implements prometheus.Collector.
 func (ownProblems) Describe(out chan<- *prometheus.Desc) { out <- quorumProblems }

@@ -60,7 +60,7 @@ func TestRecall(t *testing.T) {
 }
 
 // recalled runs a lookout for a server that started at began, and recalls the history before that. stop ends it.
-func recalled(t *testing.T, server *zkserver.Server, dir string, began time.Time) (seen *monitor.Lookout, stop func()) {
+func recalled(t *testing.T, server *zkserver.Server, dir string, began time.Time) (seen *monitor.Monitor, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	seen, err := Watch(server, zkserver.History{Dir: dir, Age: 168 * time.Hour, Size: 1e9},

@@ -30,7 +30,7 @@ import (
 
 // Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
 // if that has a directory.
-func Watch(server *zkserver.Server, h zkserver.History, o monitor.Options) (*monitor.Lookout, error) {
+func Watch(server *zkserver.Server, h zkserver.History, o monitor.Options) (*monitor.Monitor, error) {
 	source, err := shimsource.New(server, o.Parents...)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (r recorded) Logbook() *incident.FindingLog { return r.book }
 // Options configures a Site.
 type Options struct {
 	// Lookout provides the quorum's current or last known state.
-	Lookout *monitor.Lookout
+	Lookout *monitor.Monitor
 	// HBase configures the calls to HBase's servers.
 	HBase hbaserpc.Options
 	// Named are the parents of the clusters that the operator has named. See hbaseclient.Trust.
@@ -85,8 +85,8 @@ type Site struct {
 	http.Handler
 	// Present serves the present. The caller may add routes to it before the first request.
 	Present *http.ServeMux
-	lookups *regions.Atlas // nil if Lookout shows the past, which HBase's servers do not know
-	past    *pastViews     // nil without a history
+	lookups *regions.Pool // nil if Lookout shows the past, which HBase's servers do not know
+	past    *pastViews    // nil without a history
 	end     context.CancelFunc
 	checks  supervisor.Group
 }
@@ -142,11 +142,11 @@ func (s *Site) Close() {
 // show returns a handler for a lookout's view: the API under /v1, and the dashboard elsewhere. Its streams end with
 // ctx. history is the history's directory, or "". views is nil without one, and if l is one of them.
 func show(
-	ctx context.Context, l *monitor.Lookout, history string, views *pastViews, log zerolog.Logger,
+	ctx context.Context, l *monitor.Monitor, history string, views *pastViews, log zerolog.Logger,
 ) *http.ServeMux {
 	o := historyOptions(history)
 	o.Log = log.With().Str("part", "dashboard").Logger()
-	mux := ByAudience(l, func(view *monitor.Lookout, trusted bool) http.Handler {
+	mux := ByAudience(l, func(view *monitor.Monitor, trusted bool) http.Handler {
 		o := o
 		if views != nil {
 			o.Recent = views.recent(trusted)
@@ -184,7 +184,7 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	site := New(running, o)
 	defer site.Close()
 	if !o.Lookout.IsPast() {
-		site.Present.Handle("GET /metrics", ByAudience(o.Lookout, func(view *monitor.Lookout, _ bool) http.Handler {
+		site.Present.Handle("GET /metrics", ByAudience(o.Lookout, func(view *monitor.Monitor, _ bool) http.Handler {
 			metrics := prometheus.NewRegistry()
 			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view)))
 			return admin.MetricsHandler(metrics)

@@ -37,7 +37,7 @@ var readers = map[string]group{
 		"internal/cli/events.go", "internal/etcd/datadir/mark.go", "internal/monitor/incident",
 		"internal/memberstatus/aside.go",
 	},
-	"release 1.7.0 reports only text": {"internal/cli/health.go", "internal/memberstatus"},
+	"a server that has stepped aside says so in a text": {"internal/memberstatus"},
 	"it lays out a sentence, and decides nothing": {
 		"internal/cli/zkcli/errors.go", "internal/monitor/doctor/storage.go", "internal/monitor/report",
 	},

@@ -40,16 +40,16 @@ type host struct {
 	waited          int   // rounds out of turn
 	deluded         int   // for so many more steps, it believes in a leader that is gone
 	flush           time.Duration
-	hung            *Greeting // what it keeps saying while it hangs; it then takes no step, and no part in raft
-	old             bool      // it runs release 1.6.0, which tells of its disk, but takes nobody for hung
+	hung            *Handshake // what it keeps saying while it hangs; it then takes no step, and no part in raft
+	old             bool       // it runs release 1.6.0, which tells of its disk, but takes nobody for hung
 }
 
 // decisions are those of package founding, or planted bugs.
 type decisions struct {
-	judge   func(*Greeting, []Reply) Standing
-	turn    func(*Greeting, []Reply) string
-	mayTalk func(a, b *Greeting) bool
-	strayed func(*Greeting, Among) string
+	judge   func(*Handshake, []Reply) Standing
+	turn    func(*Handshake, []Reply) string
+	mayTalk func(a, b *Handshake) bool
+	strayed func(*Handshake, Among) string
 }
 
 type site struct {
@@ -75,12 +75,12 @@ func newSite(d decisions, seed uint64, single bool) *site {
 	return s
 }
 
-func (s *site) greeting(i int) *Greeting {
+func (s *site) greeting(i int) *Handshake {
 	h := &s.hosts[i]
 	if h.hung != nil {
 		return new(*h.hung)
 	}
-	g := &Greeting{
+	g := &Handshake{
 		Name: addresses[i], URL: urls[i], List: addresses[:3], Process: addresses[i], Runs: h.runs,
 		Serves: h.leader != nil || h.deluded > 0, Written: time.Unix(1, 0), Flush: h.flush,
 	}
@@ -96,11 +96,11 @@ func (s *site) greeting(i int) *Greeting {
 }
 
 // greet greets the listed servers, and the members that the data remembers.
-func (s *site) greet(self *Greeting) (others []Reply) {
+func (s *site) greet(self *Handshake) (others []Reply) {
 	for i, address := range addresses {
 		if address != self.Own() && (slices.Contains(self.List, address) || self.memberAt(address) != nil) {
 			if others = append(others, Reply{Address: address}); s.hosts[i].up {
-				others[len(others)-1].Greeting = s.greeting(i)
+				others[len(others)-1].Handshake = s.greeting(i)
 			}
 		}
 	}
@@ -230,7 +230,7 @@ func (s *site) step(i int) {
 	}
 }
 
-func (s *site) stands(h *host, self *Greeting, others []Reply) bool {
+func (s *site) stands(h *host, self *Handshake, others []Reply) bool {
 	standing := s.judge(self, others)
 	if h.retired = standing.Retire; h.retired != nil && h.retired.Lost == nil {
 		for j := range 3 {
@@ -284,7 +284,7 @@ func (s *site) follow(i, leader int) {
 	h.log, h.leader, h.waited = l.log, l, 0
 }
 
-func (s *site) serve(h *host, self *Greeting) {
+func (s *site) serve(h *host, self *Handshake) {
 	switch l := h.leader; {
 	case !h.begun:
 		h.begun = true
@@ -306,10 +306,10 @@ func (s *site) serve(h *host, self *Greeting) {
 	}
 }
 
-func (s *site) join(i int, self *Greeting, others []Reply) {
-	for _, r := range filter(others, func(r Reply) bool { return r.Greeting != nil && r.Serves }) {
+func (s *site) join(i int, self *Handshake, others []Reply) {
+	for _, r := range filter(others, func(r Reply) bool { return r.Handshake != nil && r.Serves }) {
 		sponsor := &s.hosts[slices.Index(addresses, r.Address)]
-		former, refusal := Admit(r.Greeting, self, s.greet(r.Greeting), slices.Contains[[]string])
+		former, refusal := Admit(r.Handshake, self, s.greet(r.Handshake), slices.Contains[[]string])
 		if former != nil && former.ID == sponsor.id {
 			s.violation = "a member removes itself"
 		}

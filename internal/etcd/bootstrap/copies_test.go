@@ -199,9 +199,9 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the model many times")
 	}
-	judging := func(change func(self *Greeting, others []Reply, s *Standing)) func(*decisions) {
+	judging := func(change func(self *Handshake, others []Reply, s *Standing)) func(*decisions) {
 		return func(d *decisions) {
-			d.judge = func(self *Greeting, others []Reply) Standing {
+			d.judge = func(self *Handshake, others []Reply) Standing {
 				s := Judge(self, others)
 				change(self, others, &s)
 				return s
@@ -209,35 +209,35 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 		}
 	}
 	for want, plant := range map[string]func(*decisions){
-		"raft merges two pasts":   func(d *decisions) { d.mayTalk = func(_, _ *Greeting) bool { return true } },
-		"staging and production":  func(d *decisions) { d.strayed = func(*Greeting, Among) string { return "" } },
-		"the newest data is lost": func(d *decisions) { d.turn = func(*Greeting, []Reply) string { return "" } },
+		"raft merges two pasts":   func(d *decisions) { d.mayTalk = func(_, _ *Handshake) bool { return true } },
+		"staging and production":  func(d *decisions) { d.strayed = func(*Handshake, Among) string { return "" } },
+		"the newest data is lost": func(d *decisions) { d.turn = func(*Handshake, []Reply) string { return "" } },
 		"a running member is outvoted": func(d *decisions) {
-			d.turn = func(self *Greeting, others []Reply) string {
+			d.turn = func(self *Handshake, others []Reply) string {
 				if reason := Turn(self, others); Needed(self, others) || strings.Contains(reason, "older data") {
 					return reason
 				}
 				return ""
 			}
 		},
-		"two trees are served": judging(func(self *Greeting, others []Reply, s *Standing) {
-			*s = Judge(self, filter(others, func(r Reply) bool { return r.Greeting == nil || r.ID != self.ID }))
+		"two trees are served": judging(func(self *Handshake, others []Reply, s *Standing) {
+			*s = Judge(self, filter(others, func(r Reply) bool { return r.Handshake == nil || r.ID != self.ID }))
 		}),
-		"a hung member is a witness": judging(func(self *Greeting, others []Reply, s *Standing) {
+		"a hung member is a witness": judging(func(self *Handshake, others []Reply, s *Standing) {
 			for _, r := range filter(others, hangs) {
 				r.Flush, r.Locked = 0, 0
 			}
 			*s = Judge(self, others)
 		}),
-		"does not wait for a member that hangs": judging(func(self *Greeting, others []Reply, s *Standing) {
+		"does not wait for a member that hangs": judging(func(self *Handshake, others []Reply, s *Standing) {
 			*s = Judge(self, filter(others, func(r Reply) bool { return !hangs(r) }))
 		}),
-		"goes unreported": judging(func(_ *Greeting, _ []Reply, s *Standing) {
+		"goes unreported": judging(func(_ *Handshake, _ []Reply, s *Standing) {
 			if s.Retire != nil {
 				s.Retire = &Retirement{Reason: s.Retire.Reason, Removed: s.Retire.Removed}
 			}
 		}),
-		"does not come back": judging(func(_ *Greeting, _ []Reply, s *Standing) {
+		"does not come back": judging(func(_ *Handshake, _ []Reply, s *Standing) {
 			if s.Retire != nil && strings.Contains(s.Retire.Reason, "back in time") {
 				s.Retire = nil
 			}
@@ -292,18 +292,18 @@ func TestForks(t *testing.T) {
 // TestOnlyOneGivesWay takes two servers that both serve, and that both have a reason to think the other one wrong.
 func TestOnlyOneGivesWay(t *testing.T) {
 	root := &Past{Revision: 1}
-	for name, change := range map[string]func(g *Greeting, i int){
-		"clones":    func(g *Greeting, _ int) { g.ID, g.Members[0].ID = "x", "x" },
-		"survivors": func(g *Greeting, i int) { g.Removed = addresses[1-i : 2-i] },
+	for name, change := range map[string]func(g *Handshake, i int){
+		"clones":    func(g *Handshake, _ int) { g.ID, g.Members[0].ID = "x", "x" },
+		"survivors": func(g *Handshake, i int) { g.Removed = addresses[1-i : 2-i] },
 	} {
-		var two [2]*Greeting
+		var two [2]*Handshake
 		for i := range two {
 			two[i] = server(i, "q", i).with(serves)
 			two[i].Past = root.after(fmt.Sprint(i))
 			change(two[i], i)
 		}
-		first := Judge(two[0], []Reply{{Address: addresses[1], Greeting: two[1]}})
-		second := Judge(two[1], []Reply{{Address: addresses[0], Greeting: two[0]}})
+		first := Judge(two[0], []Reply{{Address: addresses[1], Handshake: two[1]}})
+		second := Judge(two[1], []Reply{{Address: addresses[0], Handshake: two[0]}})
 		if first != (Standing{}) || second.Retire == nil || second.Retire.Lost == nil {
 			t.Errorf("%s: got %+v and %+v; want only the second to retire, with a loss", name, first, second)
 		}
@@ -314,7 +314,7 @@ func TestOnlyOneGivesWay(t *testing.T) {
 // sides, the clone that remains could lose its majority for good.
 func TestThirdServerWaitsForClones(t *testing.T) {
 	root := &Past{Revision: 1}
-	clone := func(i int) *Greeting {
+	clone := func(i int) *Handshake {
 		g := server(i, "q", i).with(serves)
 		g.ID, g.Members[0].ID, g.Process, g.Past = addresses[1], addresses[1], addresses[i], root.after(addresses[i])
 		return g
@@ -328,7 +328,7 @@ func TestThirdServerWaitsForClones(t *testing.T) {
 	}
 	learner, restarted := server(0, "q", 0, 1).with(serves), server(0, "q", 0, 1)
 	learner.Members[0].Learner = true
-	for name, self := range map[string]*Greeting{"learner": learner, "restarted voter": restarted} {
+	for name, self := range map[string]*Handshake{"learner": learner, "restarted voter": restarted} {
 		self.Past = b.Past
 		if got := Judge(self, replies(b, c)); got.Retire != nil {
 			t.Errorf("b's %s retires because %s; want it to stay while b serves", name, got.Retire.Reason)
@@ -340,8 +340,8 @@ func TestThirdServerWaitsForClones(t *testing.T) {
 }
 
 func TestAdmit(t *testing.T) {
-	listing := func(i int, list ...int) *Greeting {
-		return server(i, "").with(func(g *Greeting) {
+	listing := func(i int, list ...int) *Handshake {
+		return server(i, "").with(func(g *Handshake) {
 			g.List = nil
 			for _, j := range list {
 				g.List = append(g.List, addresses[j])
@@ -349,11 +349,11 @@ func TestAdmit(t *testing.T) {
 		})
 	}
 	whole := server(0, "q", 0, 1, 2)
-	grown := server(0, "q", 0, 1, 2).with(func(g *Greeting) { g.List = addresses })
-	single := server(0, "q", 0).with(func(g *Greeting) { g.List = addresses[:1] })
+	grown := server(0, "q", 0, 1, 2).with(func(g *Handshake) { g.List = addresses })
+	single := server(0, "q", 0).with(func(g *Handshake) { g.List = addresses[:1] })
 	up, down := replies(server(1, "q"), server(2, "q")), replies(server(1, "q"), nil)
 	for name, c := range map[string]struct {
-		self, empty *Greeting
+		self, empty *Handshake
 		others      []Reply
 		want        string // the former member, or a part of the refusal
 	}{
@@ -367,7 +367,7 @@ func TestAdmit(t *testing.T) {
 		"without the single member":  {single, listing(1, 1, 2, 3), nil, "does not list b:1"},
 		"listed":                     {grown, listing(3, 0, 1, 2, 3, 4), down, "joins"},
 		"under a name that is taken": {
-			grown, listing(3, 0, 1, 2, 3, 4).with(func(g *Greeting) { g.Name = "c" }), up, "a member named c",
+			grown, listing(3, 0, 1, 2, 3, 4).with(func(g *Handshake) { g.Name = "c" }), up, "a member named c",
 		},
 	} {
 		former, got := Admit(c.self, c.empty, c.others, slices.Contains[[]string])
@@ -397,11 +397,11 @@ func TestSurvivorMeetsFormerMembers(t *testing.T) {
 	} {
 		survivor, former := server(0, "q", 0), server(1, "q", 0, 1, 2).with(serves)
 		survivor.Removed, survivor.Past, former.Past = addresses[1:], c.survivor, c.former
-		got := Judge(survivor, []Reply{{Address: addresses[1], Greeting: former}})
+		got := Judge(survivor, []Reply{{Address: addresses[1], Handshake: former}})
 		if got.Wait != "" || (got.Retire != nil) != c.givesUp {
 			t.Errorf("%s: the survivor got %+v; want it to give up: %t", name, got, c.givesUp)
 		}
-		why := Judge(former, []Reply{{Address: addresses[0], Greeting: survivor.with(serves)}}).Retire
+		why := Judge(former, []Reply{{Address: addresses[0], Handshake: survivor.with(serves)}}).Retire
 		if why == nil || (why.Lost != nil) != c.loses {
 			t.Errorf("%s: the former member got %+v; want it to retire, with a loss: %t", name, why, c.loses)
 		}

@@ -46,7 +46,7 @@ const (
 
 // ForEmpty returns the next step for a server without data. others has a reply for each other server in its list, and
 // for each server that has called it as a member.
-func ForEmpty(self *Greeting, others []Reply) Step {
+func ForEmpty(self *Handshake, others []Reply) Step {
 	holders := filter(others, Reply.HasData)
 	if formed := filter(holders, func(r Reply) bool { return r.Token == "" }); len(formed) > 0 {
 		return enter(self, formed)
@@ -55,7 +55,7 @@ func ForEmpty(self *Greeting, others []Reply) Step {
 		return wait("this server was a member, and none of the others has the quorum's data: %s. Start them, or "+
 			"restore a snapshot (hquorum snapshot restore)", describe(others))
 	}
-	if former := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Former }); len(former) > 0 {
+	if former := filter(others, func(r Reply) bool { return r.Handshake != nil && r.Former }); len(former) > 0 {
 		return wait("%s had data, which no server has now: restore a snapshot there (hquorum snapshot restore), "+
 			"or move its data directory aside to found a new quorum", names(former))
 	}
@@ -64,7 +64,7 @@ func ForEmpty(self *Greeting, others []Reply) Step {
 		return wait("%s contacted this server as a member, so it founds no quorum of its own: "+
 			"list that quorum's members in --members, or mount its data directory", names(callers))
 	}
-	if called := filter(others, func(r Reply) bool { return r.Greeting != nil && r.Called }); len(called) > 0 {
+	if called := filter(others, func(r Reply) bool { return r.Handshake != nil && r.Called }); len(called) > 0 {
 		return wait("%s belongs to a quorum that still calls it, so these servers found none of their own: "+
 			"list that quorum's members, or stop them", names(called))
 	}
@@ -74,7 +74,7 @@ func ForEmpty(self *Greeting, others []Reply) Step {
 func wait(format string, args ...any) Step { return Step{Reason: fmt.Sprintf(format, args...)} }
 
 // foundWithAll lets the first server of the list found the quorum alone. The others then join it.
-func foundWithAll(self *Greeting, others []Reply) Step {
+func foundWithAll(self *Handshake, others []Reply) Step {
 	if missing := filter(others, func(r Reply) bool { return !r.isEmptyPeerOf(self) }); len(missing) > 0 {
 		return wait("all %d members must meet to found the quorum, but %s", len(self.List), obstacles(self, missing))
 	}
@@ -92,12 +92,12 @@ func foundWithAll(self *Greeting, others []Reply) Step {
 	return Step{Action: Found, Patience: patience, witnesses: strings.Join(ids, ",")}
 }
 
-func (r Reply) isEmptyPeerOf(self *Greeting) bool {
-	return r.Greeting != nil && r.Quorum == "" && r.sameList(self) && r.Own() == r.Address
+func (r Reply) isEmptyPeerOf(self *Handshake) bool {
+	return r.Handshake != nil && r.Quorum == "" && r.sameList(self) && r.Own() == r.Address
 }
 
 // enter decides how to join an existing quorum.
-func enter(self *Greeting, holders []Reply) Step {
+func enter(self *Handshake, holders []Reply) Step {
 	serving, claiming := filter(holders, isServing), filter(holders, mayServe)
 	if len(serving) == 0 {
 		if len(quorums(holders)) > 1 {
@@ -129,11 +129,11 @@ func enter(self *Greeting, holders []Reply) Step {
 	return Step{Action: Join, From: from}
 }
 
-func (g *Greeting) hasMember(id string) bool {
+func (g *Handshake) hasMember(id string) bool {
 	return slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == id })
 }
 
-func seekAdmission(self *Greeting, serving []Reply) Step {
+func seekAdmission(self *Handshake, serving []Reply) Step {
 	listing := slices.IndexFunc(serving, func(r Reply) bool { return slices.Contains(r.List, self.Own()) })
 	return Step{Action: Ask, From: serving[max(listing, 0)]}
 }

@@ -9,7 +9,7 @@ func TestWhatTheOthersSayOfTheLeaderAndTheirDisks(t *testing.T) {
 	const ms, s = time.Millisecond, time.Second
 	members := []Member{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "learner", Learner: true}}
 	says := func(id, leader string, flush time.Duration) Reply {
-		return Reply{Greeting: &Greeting{ID: id, Quorum: "q", Members: members, Leader: leader, Flush: flush}}
+		return Reply{Handshake: &Handshake{ID: id, Quorum: "q", Members: members, Leader: leader, Flush: flush}}
 	}
 	foreign, locked := says("b", "a", s), says("b", "b", ms)
 	foreign.Quorum, locked.Locked = "other", 3*s
@@ -33,7 +33,7 @@ func TestWhatTheOthersSayOfTheLeaderAndTheirDisks(t *testing.T) {
 		"another quorum agrees": {[]Reply{says("a", "a", s), foreign}, false, 0},
 		"the leader is locked":  {[]Reply{says("a", "b", s), locked, says("c", "b", s)}, false, 0},
 	} {
-		self, others := c.all[0].Greeting, c.all[1:]
+		self, others := c.all[0].Handshake, c.all[1:]
 		if got, flush := self.Unopposed(others), self.QuorumFlush(others); got != c.unopposed || flush != c.flush {
 			t.Errorf("%s: Unopposed() = %t, and QuorumFlush() = %v; want %t and %v",
 				name, got, flush, c.unopposed, c.flush)

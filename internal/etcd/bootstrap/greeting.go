@@ -14,8 +14,8 @@ const (
 	NoAddress = "127.0.0.1:2380"
 )
 
-// Greeting is a server's description of itself. It is sent to the other servers as JSON.
-type Greeting struct {
+// Handshake is a server's description of itself. It is sent to the other servers as JSON.
+type Handshake struct {
 	Name string `json:"name"`
 	URL  string `json:"url"`  // of its peer port, as spelled in its list
 	Etcd string `json:"etcd"` // etcd's version
@@ -77,12 +77,12 @@ type Member struct {
 // Reply is the outcome of greeting an address.
 type Reply struct {
 	Address string
-	*Greeting
-	// Failure says why there is no Greeting, as the predicate of a sentence: "does not answer".
+	*Handshake
+	// Failure says why there is no Handshake, as the predicate of a sentence: "does not answer".
 	Failure string
 	// Absent means that the address has Refused the connection, or does not exist.
 	Absent, Refused bool
-	// Took is how long the Greeting took to arrive.
+	// Took is how long the Handshake took to arrive.
 	Took time.Duration
 }
 
@@ -95,7 +95,7 @@ func Address(url string) string {
 }
 
 // Own returns the address that the server regards as its own.
-func (g *Greeting) Own() string { return Address(g.URL) }
+func (g *Handshake) Own() string { return Address(g.URL) }
 
 // At reports whether the others reach m at an address.
 func (m Member) At(address string) bool {
@@ -103,7 +103,7 @@ func (m Member) At(address string) bool {
 }
 
 // memberAt returns the member that g knows at an address, or nil.
-func (g *Greeting) memberAt(address string) *Member {
+func (g *Handshake) memberAt(address string) *Member {
 	if i := slices.IndexFunc(g.Members, func(m Member) bool { return m.At(address) }); i >= 0 {
 		return &g.Members[i]
 	}
@@ -111,33 +111,33 @@ func (g *Greeting) memberAt(address string) *Member {
 }
 
 // Voters returns the number of voting members.
-func (g *Greeting) Voters() int {
+func (g *Handshake) Voters() int {
 	return len(filter(g.Members, func(m Member) bool { return !m.Learner }))
 }
 
 // Votes reports whether the server is one of its quorum's voters.
-func (g *Greeting) Votes() bool {
+func (g *Handshake) Votes() bool {
 	return slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == g.ID && !m.Learner })
 }
 
 // HasMajorityOf reports whether g's quorum has more voters than half of list. Only one quorum among those servers
 // can.
-func (g *Greeting) HasMajorityOf(list []string) bool { return 2*g.Voters() > len(list) }
+func (g *Handshake) HasMajorityOf(list []string) bool { return 2*g.Voters() > len(list) }
 
-func (g *Greeting) sameList(other *Greeting) bool {
+func (g *Handshake) sameList(other *Handshake) bool {
 	return slices.Equal(g.List, other.List)
 }
 
 // label returns the server's name for messages, or its address if the name is unknown.
 func (r Reply) label() string {
-	if r.Greeting == nil {
+	if r.Handshake == nil {
 		return r.Address
 	}
 	return cmp.Or(r.Name, r.Address)
 }
 
 // HasData reports whether the server has answered, and belongs to a quorum.
-func (r Reply) HasData() bool { return r.Greeting != nil && r.Quorum != "" }
+func (r Reply) HasData() bool { return r.Handshake != nil && r.Quorum != "" }
 
 func filter[T any](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })

@@ -8,12 +8,12 @@ import (
 
 // Nobody may act on the word of a hung member, nor on its absence.
 func TestOthersWaitForHungMembers(t *testing.T) {
-	hung := func(i int) *Greeting {
-		return server(i, "q", 0, 1, 2).with(serves).with(func(g *Greeting) { g.Flush = time.Minute })
+	hung := func(i int) *Handshake {
+		return server(i, "q", 0, 1, 2).with(serves).with(func(g *Handshake) { g.Flush = time.Minute })
 	}
 	self, both := server(0, "q", 0, 1, 2), replies(hung(1), hung(2))
-	survivor := server(0, "q", 0).with(func(g *Greeting) { g.Removed = addresses[1:3] })
-	copied := server(0, "q", 0, 1, 2).with(func(g *Greeting) { g.ID = addresses[1] })
+	survivor := server(0, "q", 0).with(func(g *Handshake) { g.Removed = addresses[1:3] })
+	copied := server(0, "q", 0, 1, 2).with(func(g *Handshake) { g.ID = addresses[1] })
 	for name, c := range map[string]struct{ got, want string }{
 		"a survivor":      {Judge(survivor, both).Wait, "stop hquorum on b and c"},
 		"a copy":          {Judge(copied, both).Wait, "the member at b:1, which hangs"},

@@ -15,7 +15,7 @@ func (among Among) has(list []string, m Member) bool {
 
 // Strayed returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
 // another address, and its list leaves most of that quorum out: it may be a clone that is meant to run apart.
-func Strayed(self *Greeting, among Among) string {
+func Strayed(self *Handshake, among Among) string {
 	if self.Seated() {
 		return ""
 	}
@@ -43,7 +43,7 @@ func Strayed(self *Greeting, among Among) string {
 // A member admits the servers that it lists. It also admits one whose list is its own with one address exchanged, if
 // nobody answers there. So a lost machine can be replaced before the others restart with the new list. A single
 // member admits the servers that list it, because Kubernetes restarts it only after they are ready.
-func Admit(self, empty *Greeting, others []Reply, among Among) (former *Member, refusal string) {
+func Admit(self, empty *Handshake, others []Reply, among Among) (former *Member, refusal string) {
 	if former = self.memberAt(empty.Own()); former != nil {
 		if former.ID == self.ID { // it would remove itself
 			return nil, fmt.Sprintf("it has moved from %s, and has yet to publish its new address", empty.Own())
@@ -53,7 +53,7 @@ func Admit(self, empty *Greeting, others []Reply, among Among) (former *Member, 
 	answers := func(address string) bool {
 		return among([]string{self.Own()}, address) ||
 			slices.ContainsFunc(others, func(r Reply) bool {
-				return r.Greeting != nil &&
+				return r.Handshake != nil &&
 					among([]string{r.Address}, address)
 			})
 	}

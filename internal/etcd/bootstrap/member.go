@@ -7,20 +7,20 @@ import (
 )
 
 // rivals returns the replies of servers that have the data of another quorum.
-func rivals(self *Greeting, others []Reply) []Reply {
+func rivals(self *Handshake, others []Reply) []Reply {
 	return filter(others, func(r Reply) bool { return r.HasData() && r.Token == "" && r.Quorum != self.Quorum })
 }
 
-func listed(self *Greeting, others []Reply) []Reply {
+func listed(self *Handshake, others []Reply) []Reply {
 	return filter(others, func(r Reply) bool { return slices.Contains(self.List, r.Address) })
 }
 
 // Conflict returns the reason why a server with data must not start, or "". If its quorum's voters are a majority of
 // the list, it waits only for a smaller quorum that serves, which will Yield within a second.
-func Conflict(self *Greeting, others []Reply) string {
+func Conflict(self *Handshake, others []Reply) string {
 	if self.HasMajorityOf(self.List) {
 		others = filter(others, func(r Reply) bool {
-			return r.Greeting != nil && r.Serves && r.sameList(self) && !r.HasMajorityOf(self.List)
+			return r.Handshake != nil && r.Serves && r.sameList(self) && !r.HasMajorityOf(self.List)
 		})
 	}
 	return Foreign(self, listed(self, others))
@@ -29,25 +29,25 @@ func Conflict(self *Greeting, others []Reply) string {
 // Yield returns the reason why a running server must stop, or "". The server may have started while it could not
 // reach the servers of another quorum. The quorum with a majority of the list stays. If neither has one and both
 // serve, the one whose server comes first in the list stays.
-func Yield(self *Greeting, others []Reply) string {
+func Yield(self *Handshake, others []Reply) string {
 	if self.HasMajorityOf(self.List) {
 		return ""
 	}
 	return Conflict(self, filter(others, func(r Reply) bool {
-		return r.Greeting != nil && (r.HasMajorityOf(self.List) || r.Serves && r.Address < self.Own())
+		return r.Handshake != nil && (r.HasMajorityOf(self.List) || r.Serves && r.Address < self.Own())
 	}))
 }
 
 // Foreign returns a message about the servers that have the data of another quorum, or "" if there are none.
-func Foreign(self *Greeting, others []Reply) string {
+func Foreign(self *Handshake, others []Reply) string {
 	if found := rivals(self, others); len(found) > 0 {
-		return split(append(found, Reply{Address: self.Own(), Greeting: self}))
+		return split(append(found, Reply{Address: self.Own(), Handshake: self}))
 	}
 	return ""
 }
 
 // Leaderless returns the reason why a member with data has no leader, and whether too many members are missing.
-func Leaderless(self *Greeting, others []Reply) (reason string, noMajority bool) {
+func Leaderless(self *Handshake, others []Reply) (reason string, noMajority bool) {
 	if foreign := Foreign(self, others); foreign != "" {
 		return foreign, false
 	}
@@ -78,7 +78,7 @@ func Leaderless(self *Greeting, others []Reply) (reason string, noMajority bool)
 	advice := "start the other members"
 	if hung := filter(missing, hangs); len(hung) > 0 {
 		advice = hangAdvice(hung)
-	} else if slices.ContainsFunc(missing, func(r Reply) bool { return r.Greeting != nil }) {
+	} else if slices.ContainsFunc(missing, func(r Reply) bool { return r.Handshake != nil }) {
 		advice = "if most members have lost their data, stop this one and run `hquorum member survive`"
 	}
 	return fmt.Sprintf("the quorum needs %d of its %d members, but %s; %s",

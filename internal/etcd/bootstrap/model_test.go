@@ -59,8 +59,8 @@ type rules struct {
 	used        int  // servers that begin with a quorum of their own
 	partitions  bool // greetings may fail
 	interleaved bool // others act between the greetings of one round
-	forEmpty    func(*Greeting, []Reply) Step
-	conflict    func(*Greeting, []Reply) string
+	forEmpty    func(*Handshake, []Reply) Step
+	conflict    func(*Handshake, []Reply) string
 	keepsID     bool // an admitted server takes the ID of its predecessor
 }
 
@@ -107,8 +107,8 @@ func (w *world) look(i int) sighting {
 	}
 }
 
-func (r rules) greeting(w *world, i int, s sighting) *Greeting {
-	g := &Greeting{URL: urls[i], List: addresses[:r.n], ID: strconv.Itoa(int(s.id)), Serves: s.serves}
+func (r rules) greeting(w *world, i int, s sighting) *Handshake {
+	g := &Handshake{URL: urls[i], List: addresses[:r.n], ID: strconv.Itoa(int(s.id)), Serves: s.serves}
 	for j := range r.n {
 		if p := w.quorums[s.quorum].history[s.view][j]; p.id != 0 {
 			g.Members = append(g.Members, Member{ID: strconv.Itoa(int(p.id)), URLs: urls[j : j+1], Learner: p.learner})
@@ -207,7 +207,7 @@ func (r rules) decide(w world, i int) []world {
 		if j != i {
 			others = append(others, Reply{Address: addresses[j]})
 			if heard[j].answered {
-				others[len(others)-1].Greeting = r.greeting(&w, j, heard[j])
+				others[len(others)-1].Handshake = r.greeting(&w, j, heard[j])
 			}
 		}
 	}
@@ -218,7 +218,7 @@ func (r rules) decide(w world, i int) []world {
 	}
 	step := r.forEmpty(self, others)
 	from := slices.Index(self.List, step.From.Address)
-	if step.From.Greeting, step.Reason = nil, ""; !step.Equal(m.last) {
+	if step.From.Handshake, step.Reason = nil, ""; !step.Equal(m.last) {
 		m.last = step
 		return []world{w}
 	}

@@ -61,9 +61,9 @@ func TestRandomOrders(t *testing.T) {
 
 // TestPlantedBugs shows that the model notices the mistakes that the rules are there to prevent.
 func TestPlantedBugs(t *testing.T) {
-	seeing := func(change func(self *Greeting, r *Reply)) func(*rules) {
+	seeing := func(change func(self *Handshake, r *Reply)) func(*rules) {
 		return func(r *rules) {
-			r.forEmpty = func(self *Greeting, others []Reply) Step {
+			r.forEmpty = func(self *Handshake, others []Reply) Step {
 				for i := range others {
 					change(self, &others[i])
 				}
@@ -77,24 +77,24 @@ func TestPlantedBugs(t *testing.T) {
 		plant func(*rules)
 		want  string
 	}{
-		{"a silent server counts as empty", 1, seeing(func(self *Greeting, r *Reply) {
-			if r.Greeting == nil {
-				r.Greeting = &Greeting{URL: r.Address, List: self.List}
+		{"a silent server counts as empty", 1, seeing(func(self *Handshake, r *Reply) {
+			if r.Handshake == nil {
+				r.Handshake = &Handshake{URL: r.Address, List: self.List}
 			}
 		}), "quorum"},
-		{"a server without a leader counts as empty", 1, seeing(func(_ *Greeting, r *Reply) {
-			if r.Greeting != nil && !r.Serves {
+		{"a server without a leader counts as empty", 1, seeing(func(_ *Handshake, r *Reply) {
+			if r.Handshake != nil && !r.Serves {
 				r.Quorum = ""
 			}
 		}), "quorum"},
-		{"members that lag are ignored", 0, seeing(func(self *Greeting, r *Reply) {
-			if r.Greeting != nil && !r.hasMember(self.ID) {
+		{"members that lag are ignored", 0, seeing(func(self *Handshake, r *Reply) {
+			if r.Handshake != nil && !r.hasMember(self.ID) {
 				r.Members = filter(r.Members, func(m Member) bool { return !m.At(self.Own()) })
 			}
 		}), "votes again"},
 		{"an empty server keeps its member ID", 0, func(r *rules) { r.keepsID = true }, "votes again"},
 		{"a server with data always starts", 2, func(r *rules) {
-			r.conflict = func(*Greeting, []Reply) string { return "" }
+			r.conflict = func(*Handshake, []Reply) string { return "" }
 		}, "two quorums"},
 	} {
 		r := actual(3, c.used)

@@ -28,11 +28,11 @@ type Standing struct {
 }
 
 // kin returns the other servers that have data of self's quorum, each of them once.
-func kin(self *Greeting, others []Reply) (all []Reply) {
+func kin(self *Handshake, others []Reply) (all []Reply) {
 	for _, r := range others {
-		same := func(g *Greeting) bool { return r.Process != "" && r.Process == g.Process }
+		same := func(g *Handshake) bool { return r.Process != "" && r.Process == g.Process }
 		if r.HasData() && r.Quorum == self.Quorum && !same(self) &&
-			!slices.ContainsFunc(all, func(known Reply) bool { return same(known.Greeting) }) {
+			!slices.ContainsFunc(all, func(known Reply) bool { return same(known.Handshake) }) {
 			all = append(all, r)
 		}
 	}
@@ -41,19 +41,19 @@ func kin(self *Greeting, others []Reply) (all []Reply) {
 
 // Judge returns the standing of a member with data. Only a server that serves can make it retire. If the member serves,
 // too, one rule decides for both of them, so that they never both give way.
-func Judge(self *Greeting, others []Reply) Standing {
+func Judge(self *Handshake, others []Reply) Standing {
 	all := kin(self, others)
 	return cmp.Or(judgeRemoval(self, all), judgeSurvival(self, all), judgeTwins(self, all), judgeAddress(self, all),
 		judgePast(self, all))
 }
 
-func retire(self *Greeting, by Reply, why Retirement) Standing {
+func retire(self *Handshake, by Reply, why Retirement) Standing {
 	why.Lost = self.Past.lostTo(by.Past, self.Written)
 	return Standing{Retire: &why}
 }
 
 // witnesses returns the other members that serve.
-func witnesses(self *Greeting, kin []Reply) []Reply {
+func witnesses(self *Handshake, kin []Reply) []Reply {
 	return filter(kin, func(r Reply) bool { return isServing(r) && r.ID != self.ID })
 }
 
@@ -66,14 +66,14 @@ func disputed(r Reply, servers []Reply) bool {
 }
 
 // judgeRemoval asks whether the member has been removed.
-func judgeRemoval(self *Greeting, kin []Reply) Standing {
+func judgeRemoval(self *Handshake, kin []Reply) Standing {
 	for _, r := range kin {
 		mutual := slices.Contains(self.Removed, r.ID) // both have run `member survive`
 		switch {
-		case !slices.Contains(r.Removed, self.ID), mutual && precedes(self, r.Greeting, nil):
+		case !slices.Contains(r.Removed, self.ID), mutual && precedes(self, r.Handshake, nil):
 		case isServing(r):
 			why := Removal
-			why.Lost = lostByRemoval(self, r.Greeting)
+			why.Lost = lostByRemoval(self, r.Handshake)
 			if why.Lost != nil {
 				why.Reason += " by `member survive`, and may have the only copy of writes that " + r.label() + " lacks"
 			}
@@ -87,7 +87,7 @@ func judgeRemoval(self *Greeting, kin []Reply) Standing {
 
 // lostByRemoval returns the writes of a removed member that its quorum lacks after `member survive`, or nil. That
 // command writes to the data, so Generation.Idle does not tell when the loss began.
-func lostByRemoval(self, quorum *Greeting) *Loss {
+func lostByRemoval(self, quorum *Handshake) *Loss {
 	// A survivor serves for a moment before it begins its first generation.
 	ahead := quorum.Past != nil && quorum.Voters() == 1 && self.Voters() > 2 && self.revision() > quorum.revision()
 	if !ahead && !self.Past.Forks(quorum.Past) {
@@ -100,7 +100,7 @@ func lostByRemoval(self, quorum *Greeting) *Loss {
 // judgeSurvival undoes `member survive` if the former members serve at the survivor's first start. If it only waited,
 // it would take over at their next silence. A survivor that has served has its own generation, and they give way to it.
 // While a former member hangs, neither is proved, and the operator must decide.
-func judgeSurvival(self *Greeting, kin []Reply) Standing {
+func judgeSurvival(self *Handshake, kin []Reply) Standing {
 	if self.Serves || self.Voters() != 1 {
 		return Standing{}
 	}
@@ -120,10 +120,10 @@ func judgeSurvival(self *Greeting, kin []Reply) Standing {
 
 // judgeTwins asks whether the server is the only one with its ID. A member at its own address may start beside a copy
 // that is starting, unless it is the only voter: both would then serve before their next round of greetings.
-func judgeTwins(self *Greeting, kin []Reply) Standing {
+func judgeTwins(self *Handshake, kin []Reply) Standing {
 	for _, twin := range filter(kin, func(r Reply) bool { return r.ID == self.ID }) {
 		copied := "this server's data is a copy of that of the member at " + twin.Address
-		switch first := precedes(twin.Greeting, self, witnesses(self, kin)); {
+		switch first := precedes(twin.Handshake, self, witnesses(self, kin)); {
 		case first && twin.Hangs():
 			return Standing{Wait: copied + ", which hangs: stop one of the two"}
 		case first && twin.Serves:
@@ -136,7 +136,7 @@ func judgeTwins(self *Greeting, kin []Reply) Standing {
 }
 
 // judgeAddress asks whether the member may be at its address.
-func judgeAddress(self *Greeting, kin []Reply) Standing {
+func judgeAddress(self *Handshake, kin []Reply) Standing {
 	const copied = "this server's data is a copy of another member's, and its address belongs to "
 	knowing := filter(witnesses(self, kin), func(r Reply) bool { return r.hasMember(self.ID) })
 	for _, r := range knowing {
@@ -155,7 +155,7 @@ func judgeAddress(self *Greeting, kin []Reply) Standing {
 }
 
 // judgePast asks whether the member's past is the quorum's. After `member survive`, the former members are no quorum.
-func judgePast(self *Greeting, kin []Reply) Standing {
+func judgePast(self *Handshake, kin []Reply) Standing {
 	forked := filter(witnesses(self, kin), func(r Reply) bool {
 		return self.Past.Forks(r.Past) && !disputed(r, kin) &&
 			(self.hasMember(r.ID) || !self.Serves && self.Voters() > 1)
@@ -168,15 +168,15 @@ func judgePast(self *Greeting, kin []Reply) Standing {
 }
 
 // Seated reports whether the server is at the address that its own data has for it.
-func (g *Greeting) Seated() bool { return g.seats(g) }
+func (g *Handshake) Seated() bool { return g.seats(g) }
 
 // seats reports whether g knows the server other at that server's own address.
-func (g *Greeting) seats(other *Greeting) bool {
+func (g *Handshake) seats(other *Handshake) bool {
 	m := g.memberAt(other.Own())
 	return m != nil && m.ID == other.ID
 }
 
-func (g *Greeting) revision() int64 {
+func (g *Handshake) revision() int64 {
 	if g.Past == nil {
 		return 0
 	}
@@ -184,8 +184,8 @@ func (g *Greeting) revision() int64 {
 }
 
 // precedes decides between two servers of which only one may go on. Witnesses are other members that serve.
-func precedes(a, b *Greeting, witnesses []Reply) bool {
-	claims := func(g *Greeting) (rank []int64) {
+func precedes(a, b *Handshake, witnesses []Reply) bool {
+	claims := func(g *Handshake) (rank []int64) {
 		known := slices.ContainsFunc(witnesses, func(r Reply) bool { return r.seats(g) })
 		for _, holds := range []bool{known, g.Serves && g.HasMajorityOf(g.List), g.Serves, g.Seated()} {
 			if rank = append(rank, 0); holds {
@@ -202,7 +202,7 @@ func precedes(a, b *Greeting, witnesses []Reply) bool {
 
 // Replaceable returns the reason why a member may not replace itself yet, or "". The others must be a majority that
 // serves without it, so that its data is certainly no longer needed.
-func Replaceable(self *Greeting, others []Reply, why Retirement) string {
+func Replaceable(self *Handshake, others []Reply, why Retirement) string {
 	var serving []Reply
 	for _, r := range others {
 		same := func(known Reply) bool { return known.ID == r.ID }
@@ -223,7 +223,7 @@ func Replaceable(self *Greeting, others []Reply, why Retirement) string {
 
 // Needed reports whether other servers of self's quorum answer, and none of them has a leader. Silence is no evidence,
 // and neither is a hang.
-func Needed(self *Greeting, others []Reply) bool {
+func Needed(self *Handshake, others []Reply) bool {
 	answering := kin(self, others)
 	return len(answering) > 0 && !slices.ContainsFunc(answering, mayServe)
 }

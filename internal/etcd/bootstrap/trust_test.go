@@ -5,8 +5,8 @@ import (
 )
 
 // trio returns the greeting of member a, in a quorum whose members have these schemes.
-func trio(a, b string) *Greeting {
-	return &Greeting{ID: "a", URL: "https://a:1", Quorum: "q", Members: []Member{
+func trio(a, b string) *Handshake {
+	return &Handshake{ID: "a", URL: "https://a:1", Quorum: "q", Members: []Member{
 		{ID: "a", URLs: []string{a + "://a:1"}}, {ID: "b", URLs: []string{b + "://b:1"}},
 		{ID: "c", URLs: []string{"https://c:1"}},
 	}}

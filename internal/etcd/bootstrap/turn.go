@@ -9,7 +9,7 @@ import (
 // Turn returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as long as
 // that of a majority. If their disks were rolled back, that loses writes which another member still has. So while
 // there is no leader, only the newest majority runs. The caller must not wait for ever, since that majority may fail.
-func Turn(self *Greeting, others []Reply) string {
+func Turn(self *Handshake, others []Reply) string {
 	voters := filter(kin(self, others), func(r Reply) bool { return r.Past != nil && r.Votes() && r.ID != self.ID })
 	if self.Past == nil || self.Serves {
 		return ""
@@ -23,7 +23,7 @@ func Turn(self *Greeting, others []Reply) string {
 	if len(witnesses(self, kin(self, others))) >= majority {
 		return ""
 	}
-	voters = append(voters, Reply{Address: self.Own(), Greeting: self})
+	voters = append(voters, Reply{Address: self.Own(), Handshake: self})
 	slices.SortFunc(voters, func(a, b Reply) int {
 		return cmp.Or(cmp.Compare(b.revision(), a.revision()), cmp.Compare(a.Own(), b.Own()))
 	})
@@ -32,9 +32,9 @@ func Turn(self *Greeting, others []Reply) string {
 		if len(line) < majority {
 			continue
 		}
-		chosen := slices.ContainsFunc(line[:majority], func(r Reply) bool { return r.Greeting == self })
+		chosen := slices.ContainsFunc(line[:majority], func(r Reply) bool { return r.Handshake == self })
 		lagging := filter(line, func(r Reply) bool {
-			return (r.Runs || r.Greeting == self) && r.revision() < newest.revision()
+			return (r.Runs || r.Handshake == self) && r.revision() < newest.revision()
 		})
 		switch {
 		case newest.revision() == self.revision() && !self.Past.Forks(newest.Past):
@@ -52,9 +52,9 @@ func Turn(self *Greeting, others []Reply) string {
 }
 
 // MayTalk reports whether raft may pass messages between two running members.
-func MayTalk(a, b *Greeting) bool {
+func MayTalk(a, b *Handshake) bool {
 	// A leader may lack what the other one has applied, and may not have begun its generation yet.
-	ahead := func(a, b *Greeting) bool { return !a.Serves && b.Serves && a.revision() > b.revision() }
+	ahead := func(a, b *Handshake) bool { return !a.Serves && b.Serves && a.revision() > b.revision() }
 	switch {
 	case a.Past == nil || b.Past == nil:
 		return true

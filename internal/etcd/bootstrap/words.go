@@ -27,7 +27,7 @@ func describe(replies []Reply) string {
 
 func (r Reply) state() string {
 	switch {
-	case r.Greeting == nil:
+	case r.Handshake == nil:
 		return r.Failure
 	case r.Hangs():
 		return "hangs"
@@ -40,7 +40,7 @@ func (r Reply) state() string {
 }
 
 // obstacles returns a phrase that explains why self cannot found a quorum with each of these servers.
-func obstacles(self *Greeting, replies []Reply) string {
+func obstacles(self *Handshake, replies []Reply) string {
 	all := make([]string, len(replies))
 	for i, r := range replies {
 		all[i] = r.label() + " " + r.obstacle(self)
@@ -48,9 +48,9 @@ func obstacles(self *Greeting, replies []Reply) string {
 	return strings.Join(all, ", and ")
 }
 
-func (r Reply) obstacle(self *Greeting) string {
+func (r Reply) obstacle(self *Handshake) string {
 	switch {
-	case r.Greeting == nil:
+	case r.Handshake == nil:
 		return r.Failure
 	case !r.sameList(self):
 		return fmt.Sprintf("lists %s in --members, and this server lists %s (use the same list on all)",
@@ -65,7 +65,7 @@ func (r Reply) obstacle(self *Greeting) string {
 // NotIn returns the reason why the server does not count as a present member of the quorum, or "".
 func (r Reply) NotIn(quorum string) string {
 	switch {
-	case r.Greeting == nil:
+	case r.Handshake == nil:
 		return r.Failure
 	case r.Quorum == "":
 		return "has no data"

@@ -7,33 +7,33 @@ import (
 
 // server returns the greeting of the i-th of three servers. If quorum is set, the server has data, and voters lists
 // that quorum's voters.
-func server(i int, quorum string, voters ...int) *Greeting {
-	g := &Greeting{Name: addresses[i][:1], URL: urls[i], ID: addresses[i], List: addresses[:3], Quorum: quorum}
+func server(i int, quorum string, voters ...int) *Handshake {
+	g := &Handshake{Name: addresses[i][:1], URL: urls[i], ID: addresses[i], List: addresses[:3], Quorum: quorum}
 	for _, v := range voters {
 		g.Members = append(g.Members, Member{ID: addresses[v], Name: addresses[v][:1], URLs: urls[v : v+1]})
 	}
 	return g
 }
 
-func (g *Greeting) with(change func(*Greeting)) *Greeting {
+func (g *Handshake) with(change func(*Handshake)) *Handshake {
 	change(g)
 	return g
 }
 
-func serves(g *Greeting) { g.Serves = true }
+func serves(g *Handshake) { g.Serves = true }
 
 // replies returns the replies of the second and third server. A nil greeting means no answer.
-func replies(greetings ...*Greeting) (all []Reply) {
+func replies(greetings ...*Handshake) (all []Reply) {
 	for i, g := range greetings {
-		all = append(all, Reply{Address: addresses[i+1], Greeting: g, Failure: "does not answer"})
+		all = append(all, Reply{Address: addresses[i+1], Handshake: g, Failure: "does not answer"})
 	}
 	return all
 }
 
 func TestEmptyServerSaysWhy(t *testing.T) {
-	typo := func(g *Greeting) { g.List = []string{"a:1", "b:1", "x:1"} }
+	typo := func(g *Handshake) { g.List = []string{"a:1", "b:1", "x:1"} }
 	for _, c := range []struct {
-		self, b, c *Greeting
+		self, b, c *Handshake
 		action     Action
 		want       string
 	}{
@@ -42,7 +42,7 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 		{server(0, ""), server(2, ""), server(2, ""), Wait, "answers at b:1, but identifies itself as c:1"},
 		{server(0, ""), server(1, "q", 0, 1, 2), server(2, ""), Wait, "run `hquorum member survive` on b"},
 		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait, "2 separate quorums (b; c)"},
-		{server(0, ""), server(1, "").with(func(g *Greeting) { g.Former = true }), server(2, ""), Wait, "b had data"},
+		{server(0, ""), server(1, "").with(func(g *Handshake) { g.Former = true }), server(2, ""), Wait, "b had data"},
 	} {
 		if got := ForEmpty(c.self, replies(c.b, c.c)); got.Action != c.action || !strings.Contains(got.Reason, c.want) {
 			t.Errorf("ForEmpty = action %d, %q; want %d, %q", got.Action, got.Reason, c.action, c.want)
@@ -51,16 +51,16 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 }
 
 func TestMemberSaysWhy(t *testing.T) {
-	whole := func(i int) *Greeting { return server(i, "q", 0, 1, 2) }
-	replaceable := func(self *Greeting, others []Reply) string { return Replaceable(self, others, Retirement{}) }
-	renumbered := func(g *Greeting) {
+	whole := func(i int) *Handshake { return server(i, "q", 0, 1, 2) }
+	replaceable := func(self *Handshake, others []Reply) string { return Replaceable(self, others, Retirement{}) }
+	renumbered := func(g *Handshake) {
 		for i := range g.Members {
 			g.Members[i].URLs = []string{"https://old:1"}
 		}
 	}
 	for i, c := range []struct {
-		judge      func(*Greeting, []Reply) string
-		self, b, c *Greeting
+		judge      func(*Handshake, []Reply) string
+		self, b, c *Handshake
 		want       string // "": no reason
 	}{
 		{whyLeaderless, whole(0), nil, nil, "needs 2 of its 3 members, but b:1 does not answer, and c:1"},
@@ -95,14 +95,14 @@ func TestLearnerIsNoWitness(t *testing.T) {
 
 func TestStartingMemberCountsBeforeItMissesAMajority(t *testing.T) {
 	self, b := server(0, "q", 0, 1, 2), server(1, "q", 0, 1, 2)
-	for other, want := range map[*Greeting]bool{b: false, nil: true} {
+	for other, want := range map[*Handshake]bool{b: false, nil: true} {
 		if got, noMajority := Leaderless(self, replies(other, nil)); noMajority != want {
 			t.Errorf("got %q; want a lost majority only if two of three are missing", got)
 		}
 	}
 }
 
-func whyLeaderless(self *Greeting, others []Reply) string {
+func whyLeaderless(self *Handshake, others []Reply) string {
 	reason, _ := Leaderless(self, others)
 	return reason
 }

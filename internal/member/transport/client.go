@@ -99,13 +99,13 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 
 // Greet asks the server at a peer URL who it is.
 func (p *Client) Greet(ctx context.Context, url string) bootstrap.Reply {
-	g, began := &bootstrap.Greeting{}, time.Now()
+	g, began := &bootstrap.Handshake{}, time.Now()
 	_, err := p.Call(ctx, http.MethodGet, url+greetingPath, nil, g)
 	if err != nil {
 		return bootstrap.Reply{Address: bootstrap.Address(url), Failure: p.Explain(err), Absent: absent(err),
 			Refused: errors.Is(err, syscall.ECONNREFUSED)}
 	}
-	return bootstrap.Reply{Address: bootstrap.Address(url), Greeting: g, Took: time.Since(began)}
+	return bootstrap.Reply{Address: bootstrap.Address(url), Handshake: g, Took: time.Since(began)}
 }
 
 // GreetAll greets several servers at once.
@@ -120,17 +120,17 @@ func (p *Client) GreetAll(ctx context.Context, urls []string) []bootstrap.Reply 
 }
 
 // Reach greets a member. The error says why it does not count as a present member of the quorum.
-func (p *Client) Reach(ctx context.Context, quorum string, m bootstrap.Member) (*bootstrap.Greeting, error) {
+func (p *Client) Reach(ctx context.Context, quorum string, m bootstrap.Member) (*bootstrap.Handshake, error) {
 	var r bootstrap.Reply
 	for _, url := range m.URLs {
-		if r = p.Greet(ctx, url); r.Greeting != nil {
+		if r = p.Greet(ctx, url); r.Handshake != nil {
 			break
 		}
 	}
 	if problem := r.NotIn(quorum); problem != "" {
 		return nil, errors.New(problem)
 	}
-	return r.Greeting, nil
+	return r.Handshake, nil
 }
 
 // ReadDatabase returns an error unless a member can read its database now. In every release, etcd looks its storage

@@ -37,7 +37,7 @@ type ServerConfig struct {
 	Place  peers.Place
 	TLS    transport.TLSInfo
 	// Greeting returns the server's current greeting.
-	Greeting func() *bootstrap.Greeting
+	Greeting func() *bootstrap.Handshake
 }
 
 // Server serves a member's peer port.

@@ -30,7 +30,7 @@ func TestAdviceForOneBadMember(t *testing.T) {
 			bad.DiskProblem = "the disk is bad"
 		}
 		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, bad}
-		got := ExamineMembers(&membership.Membership{Members: all}, time.Now())
+		got := EvaluateMembers(&membership.Membership{Members: all}, time.Now())
 		if len(got) != 1 || got[0].Rule != c.rule || got[0].Severity != Warning ||
 			!strings.HasPrefix(got[0].Advice, c.advice) {
 			t.Errorf("%s: got %+v; want one warning of %s, whose advice begins with %q", name, got, c.rule, c.advice)
@@ -41,7 +41,7 @@ func TestAdviceForOneBadMember(t *testing.T) {
 func TestOnlyVotersAreAdvisedToBeRemoved(t *testing.T) {
 	m := membership.Membership{Members: []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2"}}}
 	for _, want := range []bool{true, false} {
-		got := ExamineMembers(&m, time.Now())
+		got := EvaluateMembers(&m, time.Now())
 		if len(got) != 1 || strings.Contains(got[0].Advice, "`hquorum member remove`") != want {
 			t.Errorf("with etcd %v: got %+v; want one problem, which names `member remove`: %t", m.Etcd, got, want)
 		}
@@ -56,7 +56,7 @@ func TestAdviceWithoutMajority(t *testing.T) {
 	} {
 		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2"}, {Name: "zk3"}}
 		all[1].Condition.Causes, all[2].Condition.Causes = hangs, hangs
-		got := ExamineMembers(&membership.Membership{Members: all, Survives: -1}, time.Now())
+		got := EvaluateMembers(&membership.Membership{Members: all, Survives: -1}, time.Now())
 		survive := hangs != membership.DatabaseHangs // their data is intact
 		if len(got) != 1 || !strings.HasPrefix(got[0].Advice, want) ||
 			strings.Contains(got[0].Advice, "member survive") != survive {

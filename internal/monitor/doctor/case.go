@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// Case is all that is known of one cluster, or of the quorum itself, at one moment.
-type Case struct {
+// Input is all that is known of one cluster, or of the quorum itself, at one moment.
+type Input struct {
 	Now      time.Time
 	Snapshot *hbasemodel.Snapshot
 	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
@@ -47,7 +47,7 @@ type Untold struct {
 	Probes string
 }
 
-// Memory is how far back a Case's events go.
+// Memory is how far back a Input's events go.
 const Memory = time.Hour
 
 // Remembers says whether rules look at events of that kind.
@@ -75,7 +75,7 @@ const (
 var facts = []fact{sessions, watches, attempts, departures, probes}
 
 // missing gives why a fact is not known, empty if it is.
-func (c *Case) missing(f fact) string {
+func (c *Input) missing(f fact) string {
 	var why string
 	known := false
 	switch f {
@@ -103,7 +103,7 @@ func (c *Case) missing(f fact) string {
 }
 
 // unknown gives all facts that are not known.
-func (c *Case) unknown() (all fact) {
+func (c *Input) unknown() (all fact) {
 	for _, f := range facts {
 		if c.missing(f) != "" {
 			all |= f
@@ -112,9 +112,9 @@ func (c *Case) unknown() (all fact) {
 	return all
 }
 
-// examination is a Case with what several rules look up in it.
+// examination is a Input with what several rules look up in it.
 type examination struct {
-	*Case
+	*Input
 	t        Thresholds
 	parent   string
 	probes   *hbasemodel.Probes // never nil
@@ -171,12 +171,12 @@ func (f *finding) paths() []string {
 	return slices.DeleteFunc(slices.Clone(f.znodes), func(path string) bool { return path == "" })
 }
 
-func newExamination(c *Case, t Thresholds) *examination {
+func newExamination(c *Input, t Thresholds) *examination {
 	if c.Members != nil {
-		return &examination{Case: c, t: t}
+		return &examination{Input: c, t: t}
 	}
 	x := &examination{
-		Case: c, t: t, parent: c.Snapshot.Cluster.Parent, probes: cmp.Or(c.Snapshot.Probes, &hbasemodel.Probes{}),
+		Input: c, t: t, parent: c.Snapshot.Cluster.Parent, probes: cmp.Or(c.Snapshot.Probes, &hbasemodel.Probes{}),
 		sessions: make(map[hbasemodel.SessionID]*hbasemodel.Session, len(c.Sessions)),
 		servers:  make(map[payload.ServerName]*hbasemodel.RegionServer, len(c.Snapshot.RegionServers.Rows)),
 	}

@@ -22,7 +22,7 @@ type cluster struct {
 	endedBy    string
 	t          testing.TB
 	m          *hbasemodel.Model
-	examiner   *Examiner
+	examiner   *Evaluator
 	now        time.Time
 	zxid       int64
 	nodes      map[string]hbasemodel.Znode
@@ -43,7 +43,7 @@ func newCluster(t testing.TB) *cluster {
 		t: t, now: start, nodes: map[string]hbasemodel.Znode{}, addresses: map[int64]string{},
 		about:   hbasemodel.About{Kind: "hquorum", MaxClientCnxns: 60, MaxBuffer: 0xfffff, KeepsDepartures: true},
 		changes: map[int64]func(*hbasemodel.Session){}, watches: &hbasemodel.Watches{}, traffic: &hbasemodel.Traffic{},
-		examiner: NewExaminer(DefaultThresholds()),
+		examiner: NewEvaluator(DefaultThresholds()),
 	}
 	p.m = hbasemodel.New(hbasemodel.Options{Now: func() time.Time { return p.now }})
 	return p
@@ -191,14 +191,14 @@ func (p *cluster) sessions() []*hbasemodel.Session {
 	return sorted
 }
 
-func (p *cluster) look() *Case {
+func (p *cluster) look() *Input {
 	p.t.Helper()
 	snapshot, err := p.m.Snapshot("/hbase")
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	snapshot.Probes = cmp.Or(snapshot.Probes, &hbasemodel.Probes{})
-	c := &Case{Now: p.now, Snapshot: snapshot, Parents: []string{"/hbase"}, Asked: p.now}
+	c := &Input{Now: p.now, Snapshot: snapshot, Parents: []string{"/hbase"}, Asked: p.now}
 	for _, e := range p.m.Events(0, 4096).Events {
 		if Remembers(e.Kind) {
 			c.Events = append(c.Events, e)
@@ -215,7 +215,7 @@ func (p *cluster) look() *Case {
 
 func (p *cluster) examine() *Report {
 	p.t.Helper()
-	return p.examiner.Examine(p.look())
+	return p.examiner.Evaluate(p.look())
 }
 
 // texts gives "M1 subject" of each anomaly.

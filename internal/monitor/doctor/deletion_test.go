@@ -40,7 +40,7 @@ func TestRestoreGoesBackToTheFirstDeletion(t *testing.T) {
 		p.vanish(step.znode)
 		c := p.look()
 		c.Restore = func(zxid int64) string { return fmt.Sprintf("Restore %d.", zxid) }
-		got := p.examiner.Examine(c).Anomalies
+		got := p.examiner.Evaluate(c).Anomalies
 		if len(got) < 2 || got[0].Rule != step.rule {
 			t.Fatalf("without %s: got %q, want %s before others", step.znode, texts(got), step.rule)
 		}

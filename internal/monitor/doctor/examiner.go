@@ -61,11 +61,11 @@ func CheckSilence(entries []string) error {
 	return nil
 }
 
-// Examiner examines one cluster, or the quorum itself, again and again. Make it with NewExaminer.
-type Examiner struct {
+// Evaluator examines one cluster, or the quorum itself, again and again. Make it with NewEvaluator.
+type Evaluator struct {
 	thresholds Thresholds
 	table      []Rule
-	seen       map[run]map[string]sighting // in the last Case, by subject
+	seen       map[run]map[string]sighting // in the last Input, by subject
 	raised     map[identity]record
 }
 
@@ -93,27 +93,27 @@ type record struct {
 	stale  bool // it cannot be checked now
 }
 
-// NewExaminer makes an Examiner that has seen nothing yet.
-func NewExaminer(t Thresholds) *Examiner {
-	return &Examiner{thresholds: t, table: table(t), seen: map[run]map[string]sighting{}}
+// NewEvaluator makes an Evaluator that has seen nothing yet.
+func NewEvaluator(t Thresholds) *Evaluator {
+	return &Evaluator{thresholds: t, table: table(t), seen: map[run]map[string]sighting{}}
 }
 
-// Report is what an Examiner says of a Case.
+// Report is what an Evaluator says of a Input.
 type Report struct {
 	// Anomalies are sorted: the worst first, causes before consequences, then as the rules are, the oldest
 	// first. So are Pending, which have not held for long enough yet.
 	Anomalies, Pending []Anomaly
-	// Silenced would be Anomalies but for the Case's Silence.
+	// Silenced would be Anomalies but for the Input's Silence.
 	Silenced    []Anomaly
 	NotExamined []NotExamined
-	// Raised and Cleared are what came and went since the Case before. Doubtful is what has become Stale; it is raised
+	// Raised and Cleared are what came and went since the Input before. Doubtful is what has become Stale; it is raised
 	// again, or cleared, when the evidence is back.
 	// Cleared and Doubtful describe each problem as it was at its worst.
 	Raised, Cleared, Doubtful []Anomaly
 }
 
-// Examine looks at a Case, which must be later than the one before.
-func (e *Examiner) Examine(c *Case) *Report {
+// Evaluate looks at a Input, which must be later than the one before.
+func (e *Evaluator) Evaluate(c *Input) *Report {
 	x := newExamination(c, e.thresholds)
 	report := &Report{Anomalies: []Anomaly{}, Pending: []Anomaly{}, NotExamined: []NotExamined{}}
 	rules := e.table
@@ -144,7 +144,7 @@ func (e *Examiner) Examine(c *Case) *Report {
 
 // mute runs a rule again for what is silenced. It also silences whole anomalies by their subject or their cluster, and
 // lets the others name the entries that have matched nothing.
-func (e *Examiner) mute(r Rule, x *examination, found []Anomaly) (counted, silenced []Anomaly) {
+func (e *Evaluator) mute(r Rule, x *examination, found []Anomaly) (counted, silenced []Anomaly) {
 	x.muted = true
 	silenced, _ = e.apply(r, x)
 	for _, a := range found {
@@ -163,7 +163,7 @@ func (e *Examiner) mute(r Rule, x *examination, found []Anomaly) (counted, silen
 }
 
 // apply runs a rule, and returns the anomalies that count and those that do not yet.
-func (e *Examiner) apply(r Rule, x *examination) (found, pending []Anomaly) {
+func (e *Evaluator) apply(r Rule, x *examination) (found, pending []Anomaly) {
 	x.found, x.skipped, x.lacked = nil, nil, 0
 	for _, f := range facts {
 		if r.look.needs&f != 0 {
@@ -235,7 +235,7 @@ func (r Rule) anomaly(f finding, parent string) Anomaly {
 func worst(a, b Anomaly) int { return cmp.Compare(a.Severity.Rank(), b.Severity.Rank()) }
 
 // compare reports what came and went, and remembers each anomaly at its worst.
-func (e *Examiner) compare(report *Report) {
+func (e *Evaluator) compare(report *Report) {
 	raised := map[identity]record{}
 	for _, a := range report.Anomalies {
 		if a.Early {

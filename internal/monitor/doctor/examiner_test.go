@@ -103,7 +103,7 @@ func TestNotAsked(t *testing.T) {
 	p := healthy(t)
 	c := p.look()
 	c.About, c.Sessions, c.Watches, c.Traffic = hbasemodel.About{}, nil, nil, nil
-	for _, n := range p.examiner.Examine(c).NotExamined {
+	for _, n := range p.examiner.Evaluate(c).NotExamined {
 		if !strings.Contains(n.Reason, "has not been asked yet") {
 			t.Errorf("%s: %s", n.Rule, n.Reason)
 		}
@@ -222,12 +222,12 @@ func BenchmarkExamine(b *testing.B) {
 		})
 	}
 	c := p.look()
-	if r := p.examiner.Examine(c); len(r.Anomalies) > 0 {
+	if r := p.examiner.Evaluate(c); len(r.Anomalies) > 0 {
 		b.Fatal(texts(r.Anomalies))
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		p.examiner.Examine(c)
+		p.examiner.Evaluate(c)
 	}
 }
 

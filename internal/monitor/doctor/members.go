@@ -239,10 +239,9 @@ func MemberRules() []Rule {
 	return all
 }
 
-
-// ExamineMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
-func ExamineMembers(m *membership.Membership, now time.Time) []Anomaly {
-	all := NewExaminer(DefaultThresholds()).Examine(&Case{Now: now, Members: m}).Anomalies
+// EvaluateMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
+func EvaluateMembers(m *membership.Membership, now time.Time) []Anomaly {
+	all := NewEvaluator(DefaultThresholds()).Evaluate(&Input{Now: now, Members: m}).Anomalies
 	for i := range all {
 		if all[i].Since.Equal(now) { // a single look cannot tell when it began
 			all[i].Since = time.Time{}

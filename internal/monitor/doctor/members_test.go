@@ -43,7 +43,7 @@ func TestMemberRules(t *testing.T) {
 		m := &membership.Membership{Members: []membership.Member{first, {Name: "b", Up: true}, c.third},
 			Survives: c.survives}
 		var got []string
-		for _, a := range ExamineMembers(m, now) {
+		for _, a := range EvaluateMembers(m, now) {
 			got = append(got, a.Rule+" "+string(a.Severity)+" "+a.Message)
 		}
 		if strings.Join(got, "\n") != c.want {
@@ -58,7 +58,7 @@ func TestAdviceForAnExternalEtcd(t *testing.T) {
 			Members: []membership.Member{{Name: "a", Up: true}}, Survives: survives,
 			Etcd: []membership.EtcdMember{{Endpoint: "pd1:2379", Problem: "does not answer"}},
 		}
-		if got := ExamineMembers(m, start); len(got) != 1 || got[0].Advice != startEtcd {
+		if got := EvaluateMembers(m, start); len(got) != 1 || got[0].Advice != startEtcd {
 			t.Errorf("%s: got %+v; want one problem with the advice %q", m, got, startEtcd)
 		}
 	}
@@ -99,7 +99,7 @@ func TestRulesOfTheWholeQuorum(t *testing.T) {
 		},
 	} {
 		var got []string
-		for _, a := range ExamineMembers(&c.m, now) {
+		for _, a := range EvaluateMembers(&c.m, now) {
 			got = append(got, a.Rule+" "+string(a.Severity)+" "+a.Message)
 		}
 		if strings.Join(got, "\n") != c.want {

@@ -16,7 +16,7 @@ func TestSubjectsSilence(t *testing.T) {
 			examine := func() *Report {
 				c := p.look()
 				c.Silence = strings.Split(entry, ",")
-				return p.examiner.Examine(c)
+				return p.examiner.Evaluate(c)
 			}
 			a.cause(p)
 			examine()
@@ -39,7 +39,7 @@ func TestAbandonedClusterHasAWayOut(t *testing.T) {
 		c := p.look()
 		c.Parents, c.Snapshot.Masters = parents, &hbasemodel.Masters{}
 		c.Snapshot.RegionServers = &hbasemodel.View[hbasemodel.RegionServer]{}
-		got := p.examiner.Examine(c).Anomalies[0].Advice
+		got := p.examiner.Evaluate(c).Anomalies[0].Advice
 		if strings.Contains(got, "Options.Parents") != (len(parents) > 1) {
 			t.Errorf("among %q: got %q; want Options.Parents only beside another cluster", parents, got)
 		}

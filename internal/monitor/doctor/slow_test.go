@@ -23,7 +23,7 @@ func TestSlowDiskIsOneFinding(t *testing.T) {
 		c.member.Condition.Causes = membership.Unready | membership.Unexplained
 		c.member.Condition.Causes |= membership.BadDisk.If(c.member.DiskProblem != "")
 		var got []string
-		for _, a := range ExamineMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
+		for _, a := range EvaluateMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
 			got = append(got, a.Rule)
 		}
 		if !slices.Equal(got, c.want) {

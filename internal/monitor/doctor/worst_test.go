@@ -32,11 +32,11 @@ func TestResolvedProblemKeepsItsWorst(t *testing.T) {
 		"critical.": {{{summary: "critical", severity: Critical}}, {{summary: "milder", extent: 9}}},
 		"longer.":   {{{summary: "long"}}, {{summary: "longer"}}},
 	} {
-		e := NewExaminer(DefaultThresholds())
+		e := NewEvaluator(DefaultThresholds())
 		var cleared []Anomaly
 		for _, found := range append(course, nil) {
 			e.table = []Rule{{ID: "X", Severity: Warning, look: &look{check: func(x *examination) { x.found = found }}}}
-			cleared = append(cleared, e.Examine(&Case{Now: time.Now(), Snapshot: snapshot}).Cleared...)
+			cleared = append(cleared, e.Evaluate(&Input{Now: time.Now(), Snapshot: snapshot}).Cleared...)
 		}
 		if len(cleared) != 1 || cleared[0].Message != want {
 			t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)
@@ -49,13 +49,13 @@ func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
 	q, model := sourcetest.NewQuorum(time.Now), hbasemodel.New(hbasemodel.Options{})
 	q.Cluster(1, 0)
 	q.Tell(model)
-	e := NewExaminer(DefaultThresholds())
+	e := NewEvaluator(DefaultThresholds())
 	resolved := func() []Anomaly {
 		snapshot, err := model.Snapshot("/hbase")
 		if err != nil {
 			t.Fatal(err)
 		}
-		return of(e.Examine(&Case{Now: time.Now().Add(time.Hour), Snapshot: snapshot}).Cleared, "M2")
+		return of(e.Evaluate(&Input{Now: time.Now().Add(time.Hour), Snapshot: snapshot}).Cleared, "M2")
 	}
 	q.Delete("/hbase/master")
 	q.Delete("/hbase/backup-masters/" + sourcetest.Master(2).String())
@@ -73,12 +73,12 @@ func TestResolvedLossOfTheMajorityNamesWhoWasDown(t *testing.T) {
 		absent := membership.Member{Name: "c", Problem: problem, Condition: membership.Condition{State: state}}
 		return &membership.Membership{Survives: -1, Members: []membership.Member{{Name: "a", Up: true}, absent}}
 	}
-	e := NewExaminer(DefaultThresholds())
+	e := NewEvaluator(DefaultThresholds())
 	var cleared []Anomaly
 	for _, m := range []*membership.Membership{
 		quorum(membership.Away, "is slow"), quorum(membership.Down, "is dead"), quorum(membership.Away, "is starting"), {},
 	} {
-		cleared = append(cleared, e.Examine(&Case{Now: time.Now(), Members: m}).Cleared...)
+		cleared = append(cleared, e.Evaluate(&Input{Now: time.Now(), Members: m}).Cleared...)
 	}
 	if want := "The quorum has lost its majority: c is dead."; len(cleared) != 1 || cleared[0].Message != want {
 		t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)

@@ -57,8 +57,8 @@ type Change struct {
 	Path, By, Meaning string
 }
 
-// Story has the fields of a monitor.Incident that Tell derives.
-type Story struct {
+// EventLog has the fields of a monitor.Incident that Tell derives.
+type EventLog struct {
 	Overview               string
 	Severity               doctor.Severity
 	Verdicts               []apitypes.Period
@@ -71,7 +71,7 @@ type Story struct {
 }
 
 // Tell returns the story of the facts.
-func Tell(f *Facts) *Story {
+func Tell(f *Facts) *EventLog {
 	f = new(*f)
 	f.Members = f.membersWithOutages()
 	rows := f.rows()

@@ -37,8 +37,8 @@ type Assessment struct {
 	Skipped         []doctor.NotExamined
 }
 
-// Examination is an Assessment as the doctor makes it.
-type Examination struct {
+// Evaluation is an Assessment as the doctor makes it.
+type Evaluation struct {
 	Assessment
 	// Cluster is empty for the quorum itself.
 	Cluster string
@@ -90,7 +90,7 @@ func NewFindingLog(o LogOptions) *FindingLog {
 }
 
 // Note records an examination.
-func (b *FindingLog) Note(x Examination) {
+func (b *FindingLog) Note(x Evaluation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.extend(x.Cluster, x.At)
@@ -169,7 +169,7 @@ func (b *FindingLog) end(cluster string) {
 }
 
 // gist returns a text that changes whenever more than the words do.
-func (x *Examination) gist() string {
+func (x *Evaluation) gist() string {
 	var text strings.Builder
 	fmt.Fprintln(&text, x.State, x.Gist, x.Masters, len(x.Skipped))
 	for _, a := range slices.Concat(x.Found, x.Silenced) {
@@ -180,7 +180,7 @@ func (x *Examination) gist() string {
 
 // texts returns the entries that make up the assessment. The verdict comes last, so that a file that is cut off does
 // not have it without its findings.
-func (x *Examination) texts() (all []string) {
+func (x *Evaluation) texts() (all []string) {
 	for _, a := range x.Found {
 		all = append(all, entry{Cluster: x.Cluster, Found: pack(a)}.encode())
 	}

@@ -44,7 +44,7 @@ func finding(subject string) []doctor.Anomaly {
 
 // see records an examination, and lets it last.
 func (d *desk) see(lasts time.Duration, found, resolved []doctor.Anomaly) {
-	x := Examination{Cluster: "/hbase", At: time.Now(), Expires: time.Now().Add(lasts), Resolved: resolved}
+	x := Evaluation{Cluster: "/hbase", At: time.Now(), Expires: time.Now().Add(lasts), Resolved: resolved}
 	x.State, x.Found = "healthy", found
 	if len(found) > 0 {
 		x.State = "critical"
@@ -106,7 +106,7 @@ func TestProblemAcrossAKill(t *testing.T) {
 func TestDoctorThatSeesNothingWatchesNothing(t *testing.T) {
 	for _, away := range []bool{true, false} {
 		atDesk(t, 1<<20, func(d *desk) {
-			x := Examination{Cluster: "/hbase", At: d.began, Expires: d.began.Add(time.Minute)}
+			x := Evaluation{Cluster: "/hbase", At: d.began, Expires: d.began.Add(time.Minute)}
 			x.State = "healthy"
 			d.Note(x)
 			if away {

@@ -14,7 +14,7 @@ import (
 )
 
 // normal lists what was not affected.
-func (f *Facts) normal(story *Story) []string {
+func (f *Facts) normal(story *EventLog) []string {
 	all, s := []string{}, f.Snapshot
 	if f.Unwatched {
 		return all

@@ -19,8 +19,8 @@ const (
 )
 
 // story words the outages, and the rest of the events. It leaves the overview to its caller.
-func (f *Facts) story(rows []apitypes.DescribedEvent, outages []*outage, rest []event) *Story {
-	s := &Story{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
+func (f *Facts) story(rows []apitypes.DescribedEvent, outages []*outage, rest []event) *EventLog {
+	s := &EventLog{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
 	unusual, routine := split(rest, event.unusual)
 	s.Unusual = f.fit(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
 	s.Routine, s.Members = f.fit(routine, &s.Omitted), f.memberEntries()

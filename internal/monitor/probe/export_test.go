@@ -11,7 +11,7 @@ import (
 type Monitor interface {
 	Run(context.Context) error
 	Model() *hbasemodel.Model
-	Reexamine()
+	Reevaluate()
 	Anomalies(parent string) (*doctor.Anomalies, error)
 }
 

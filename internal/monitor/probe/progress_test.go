@@ -301,11 +301,11 @@ func TestDifferentHangsPointToHDFS(t *testing.T) {
 		w.expectVerdict(hang)
 		w.set(func() { w.answers["rs2"] = errHang })
 		time.Sleep(2 * time.Minute)
-		examiner, blind := doctor.NewExaminer(doctor.DefaultThresholds()), *w.snapshot(0)
+		examiner, blind := doctor.NewEvaluator(doctor.DefaultThresholds()), *w.snapshot(0)
 		blind.Probes = nil // the findings become stale
 		for _, s := range []*hbasemodel.Snapshot{w.snapshot(0), &blind} {
 			var got []string
-			for _, a := range examiner.Examine(&doctor.Case{Now: time.Now(), Snapshot: s}).Anomalies {
+			for _, a := range examiner.Evaluate(&doctor.Input{Now: time.Now(), Snapshot: s}).Anomalies {
 				if strings.Contains(a.Advice, "Check HDFS first") {
 					got = append(got, a.Rule)
 				}
@@ -323,11 +323,11 @@ func TestHangOutlastsItsEvidence(t *testing.T) {
 	inWorld(t, "2.6.4", 3, func(w *world) {
 		w.write("2.6.4", traffic{begun: steadily, ended: untilOneMinute})
 		time.Sleep(2 * time.Minute)
-		examiner, s := doctor.NewExaminer(doctor.DefaultThresholds()), *w.snapshot(0)
+		examiner, s := doctor.NewEvaluator(doctor.DefaultThresholds()), *w.snapshot(0)
 		for _, hung := range [][]hbasemodel.HungWrites{s.Probes.Hung, nil} {
 			s.Probes = new(*s.Probes)
 			s.Probes.Hung, s.Probes.HungUnknown = hung, "rs2:1 does not show whether writes hang"
-			got := examiner.Examine(&doctor.Case{Now: time.Now(), Snapshot: new(s)}).Anomalies
+			got := examiner.Evaluate(&doctor.Input{Now: time.Now(), Snapshot: new(s)}).Anomalies
 			if len(got) != 1 || got[0].Stale != (hung == nil) || !strings.Contains(got[0].Advice, "Check HDFS first") {
 				t.Errorf("with %d hanging servers: got %+v, want C5 with the advice to check HDFS", len(hung), got)
 			}

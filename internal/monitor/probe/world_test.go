@@ -511,8 +511,8 @@ func (w *world) snapshot(member int) *hbasemodel.Snapshot {
 
 // diagnosis returns a member's lasting findings for the rules that need calls, and the reasons for skipped ones.
 func (w *world) diagnosis(member int) string {
-	now := &doctor.Case{Now: time.Now(), Snapshot: w.snapshot(member)}
-	report := doctor.NewExaminer(doctor.DefaultThresholds()).Examine(now)
+	now := &doctor.Input{Now: time.Now(), Snapshot: w.snapshot(member)}
+	report := doctor.NewEvaluator(doctor.DefaultThresholds()).Evaluate(now)
 	var lines []string
 	for _, a := range report.Anomalies {
 		if strings.ContainsAny(a.Rule[:1], "AC") && !a.Early {
@@ -550,7 +550,7 @@ func (w *world) staysQuiet(member int, d time.Duration) {
 // The word "stale" comes first if the doctor only remembers the worst problem, and can no longer check it.
 func (w *world) expectVerdict(want string) {
 	w.t.Helper()
-	w.lookout.Reexamine()
+	w.lookout.Reevaluate()
 	found, err := w.lookout.Anomalies("/hbase")
 	if err != nil {
 		w.t.Fatal(err)

@@ -32,7 +32,7 @@ const (
 // ErrBusy: as many questions as are allowed are under way. The others are unharmed.
 var ErrBusy = errors.New("too many look-ups are under way")
 
-// Options are what an Atlas is told. Model is required.
+// Options are what an Pool is told. Model is required.
 type Options struct {
 	// Model is kept up to date by somebody else, and Away says why it is not for the
 	// moment; nil: it always is.
@@ -54,14 +54,14 @@ type Options struct {
 	Log  zerolog.Logger
 }
 
-// Atlas knows where rows are. Make it with New.
-type Atlas struct {
+// Pool knows where rows are. Make it with New.
+type Pool struct {
 	*pool
 	// seen is the model that the reader sees. If it is not Options.Model, the reader is a visitor.
 	seen *hbasemodel.Model
 }
 
-// pool is what an Atlas shares with its views.
+// pool is what an Pool shares with its views.
 type pool struct {
 	o      Options
 	quorum *hbaseclient.Quorum
@@ -84,10 +84,10 @@ func (c *cluster) close() {
 	c.rpc.Close()
 }
 
-// New makes an Atlas. It must be closed.
-func New(o Options) *Atlas {
+// New makes an Pool. It must be closed.
+func New(o Options) *Pool {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	return &Atlas{seen: o.Model, pool: &pool{
+	return &Pool{seen: o.Model, pool: &pool{
 		o: o, quorum: hbaseclient.NewQuorum(o.Model, o.Away), clusters: map[string]*cluster{},
 		turns: make(chan struct{}, cmp.Or(o.AtOnce, defaultAtOnce)),
 	}}
@@ -95,17 +95,17 @@ func New(o Options) *Atlas {
 
 // For returns a view of a, which may be nil, for the reader of a model. If that is a Public one, the view refuses
 // questions with hbasemodel.ErrHidden wherever HBase's answers are protected.
-func (a *Atlas) For(reader *hbasemodel.Model) *Atlas {
+func (a *Pool) For(reader *hbasemodel.Model) *Pool {
 	if a == nil || !reader.IsPublic() {
 		return a
 	}
-	return &Atlas{a.pool, reader}
+	return &Pool{a.pool, reader}
 }
 
 var errProtected = fmt.Errorf("the regions and schemas of this cluster %w without a login", hbasemodel.ErrHidden)
 
 // refusal returns why the reader may not ask about a cluster, or nil.
-func (a *Atlas) refusal(parent string) error {
+func (a *Pool) refusal(parent string) error {
 	if !a.seen.IsPublic() {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (a *Atlas) refusal(parent string) error {
 }
 
 // Close ends what is under way.
-func (a *Atlas) Close() {
+func (a *Pool) Close() {
 	a.mu.Lock()
 	a.closed = true
 	clusters := a.clusters
@@ -130,8 +130,8 @@ func (a *Atlas) Close() {
 	}
 }
 
-// Reopen lets a closed Atlas answer again.
-func (a *Atlas) Reopen() {
+// Reopen lets a closed Pool answer again.
+func (a *Pool) Reopen() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.closed = false
@@ -140,7 +140,7 @@ func (a *Atlas) Reopen() {
 // cluster gives who answers for a cluster that the model knows. The error matches
 // hbasemodel.ErrNoCluster, locate.ErrQuorum where nothing was seen yet, or
 // locate.ErrClosed.
-func (a *Atlas) cluster(parent string) (*cluster, error) {
+func (a *Pool) cluster(parent string) (*cluster, error) {
 	if err := a.quorum.Unseen(); err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func (a *Atlas) cluster(parent string) (*cluster, error) {
 }
 
 // drop closes clusters that are no more, or any if there are too many.
-func (a *Atlas) drop() {
+func (a *Pool) drop() {
 	for parent, c := range a.clusters {
 		if _, err := a.quorum.Cluster(parent); err != nil || len(a.clusters) >= mostClusters {
 			delete(a.clusters, parent)
@@ -188,7 +188,7 @@ func (a *Atlas) drop() {
 }
 
 // ask asks a question about a cluster, if it is one of not too many.
-func ask[A any](ctx context.Context, a *Atlas, parent string, question func(context.Context, *cluster) (A, error)) (answer A, err error) {
+func ask[A any](ctx context.Context, a *Pool, parent string, question func(context.Context, *cluster) (A, error)) (answer A, err error) {
 	c, err := a.cluster(parent)
 	if err == nil {
 		err = a.refusal(parent)
@@ -213,7 +213,7 @@ func ask[A any](ctx context.Context, a *Atlas, parent string, question func(cont
 
 // Locate finds the region of a row, from what is known where that is not older than
 // TTL, unless fresh.
-func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool) (apitypes.Place, error) {
+func (a *Pool) Locate(ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool) (apitypes.Place, error) {
 	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (apitypes.Place, error) {
 		find := c.locator.Locate
 		if fresh {
@@ -232,7 +232,7 @@ func (a *Atlas) Locate(ctx context.Context, parent string, table payload.TableNa
 
 // Regions finds regions of a table that start at from or behind it, so many at most;
 // next is where the next ones begin, nil where there are none.
-func (a *Atlas) Regions(ctx context.Context, parent string, table payload.TableName, from []byte, most int) (places []apitypes.Place, next []byte, err error) {
+func (a *Pool) Regions(ctx context.Context, parent string, table payload.TableName, from []byte, most int) (places []apitypes.Place, next []byte, err error) {
 	places, err = ask(ctx, a, parent, func(ctx context.Context, c *cluster) ([]apitypes.Place, error) {
 		part, more, err := c.locator.Part(ctx, table, from, most)
 		if err != nil {
@@ -250,11 +250,11 @@ func (a *Atlas) Regions(ctx context.Context, parent string, table payload.TableN
 }
 
 // Table describes a table.
-func (a *Atlas) Table(ctx context.Context, parent string, table payload.TableName) (*catalog.Table, error) {
+func (a *Pool) Table(ctx context.Context, parent string, table payload.TableName) (*catalog.Table, error) {
 	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Table, error) { return c.catalog.Table(ctx, table) })
 }
 
 // Tables describes tables.
-func (a *Atlas) Tables(ctx context.Context, parent string, want catalog.Some) (*catalog.Page, error) {
+func (a *Pool) Tables(ctx context.Context, parent string, want catalog.Some) (*catalog.Page, error) {
 	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Page, error) { return c.catalog.Tables(ctx, want) })
 }

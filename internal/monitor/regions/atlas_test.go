@@ -45,7 +45,7 @@ func (q quorum) up(meta, master payload.ServerName) {
 	q.Write("/hbase/master", payload.Master{Server: master}, 7)
 }
 
-func open(t *testing.T, o Options) *Atlas {
+func open(t *testing.T, o Options) *Pool {
 	a := New(o)
 	t.Cleanup(a.Close)
 	return a
@@ -96,15 +96,15 @@ func TestFaults(t *testing.T) {
 	h.Stock(live, dead)
 	refused, silent := fakehbase.Listener(t, true), fakehbase.Listener(t, false)
 	const quick = 200 * time.Millisecond
-	locating := func(a *Atlas) error {
+	locating := func(a *Pool) error {
 		_, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 		return err
 	}
-	describing := func(a *Atlas) error { _, err := a.Table(t.Context(), "/hbase", fakehbase.Orders); return err }
+	describing := func(a *Pool) error { _, err := a.Table(t.Context(), "/hbase", fakehbase.Orders); return err }
 	for name, row := range map[string]struct {
 		prepare func(quorum)
 		o       Options
-		ask     func(*Atlas) error
+		ask     func(*Pool) error
 		kind    Kind
 		server  payload.ServerName
 	}{
@@ -121,15 +121,15 @@ func TestFaults(t *testing.T) {
 		"master away":   {func(q quorum) { q.up(h.Meta, refused) }, Options{}, describing, MasterAway, refused},
 		"master silent": {func(q quorum) { q.up(h.Meta, silent) }, Options{Timeout: quick}, describing, MasterSilent, silent},
 		"master fails":  {func(q quorum) { q.up(h.Meta, h.Meta) }, Options{}, describing, MasterFailed, h.Meta},
-		"no row": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{}, func(a *Atlas) error {
+		"no row": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{}, func(a *Pool) error {
 			_, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, make([]byte, 1<<16), false)
 			return err
 		}, BadQuestion, payload.ServerName{}},
-		"no cluster": {func(quorum) {}, Options{}, func(a *Atlas) error {
+		"no cluster": {func(quorum) {}, Options{}, func(a *Pool) error {
 			_, err := a.Locate(t.Context(), "/nope", fakehbase.Orders, nil, false)
 			return err
 		}, NoCluster, payload.ServerName{}},
-		"busy": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{AtOnce: 1}, func(a *Atlas) error {
+		"busy": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{AtOnce: 1}, func(a *Pool) error {
 			a.turns <- struct{}{}
 			defer func() { <-a.turns }()
 			return locating(a)
@@ -224,7 +224,7 @@ func TestClientCopy(t *testing.T) {
 	}
 }
 
-// A locator falls back on the last known place. An Atlas reports the trouble instead.
+// A locator falls back on the last known place. An Pool reports the trouble instead.
 func TestNoStalePlace(t *testing.T) {
 	h, q := fakehbase.Start(t), newQuorum("/hbase")
 	h.Stock(live, dead)

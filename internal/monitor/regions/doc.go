@@ -11,6 +11,6 @@
 //     should check;
 //   - the view that For returns for a visitor tells nothing that took credentials to read.
 //
-// It asks of the caller a model that somebody keeps up to date. An Atlas is safe for
+// It asks of the caller a model that somebody keeps up to date. An Pool is safe for
 // concurrent use; Close ends what is under way and waits for it.
 package regions

@@ -50,7 +50,7 @@ type Fault struct {
 	Check string
 }
 
-// Explain says of an error of an Atlas, a Locator or a Catalog what it means.
+// Explain says of an error of an Pool, a Locator or a Catalog what it means.
 func Explain(err error) Fault {
 	var meta *locate.MetaError
 	var master *catalog.MasterError

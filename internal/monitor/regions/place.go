@@ -14,7 +14,7 @@ import (
 )
 
 // places adds what is known of their servers to some locations.
-func (a *Atlas) places(ctx context.Context, parent string, found ...locate.Location) []apitypes.Place {
+func (a *Pool) places(ctx context.Context, parent string, found ...locate.Location) []apitypes.Place {
 	live := map[payload.ServerName]string{} // how calls to each fail
 	for _, at := range found {
 		if at.Liveness == locate.Live {
@@ -55,7 +55,7 @@ func unanswered(f hbasemodel.ProbeFailure) string {
 	}
 }
 
-func (a *Atlas) place(parent string, at locate.Location) apitypes.Place {
+func (a *Pool) place(parent string, at locate.Location) apitypes.Place {
 	p := apitypes.Place{Location: at}
 	if err := at.Err(); err != nil {
 		p.Problem = err.Error()

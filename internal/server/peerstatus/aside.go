@@ -11,7 +11,7 @@ import (
 )
 
 // delays returns this server's recent delays.
-func (c *Census) delays() (d memberstatus.Delays) {
+func (c *Collector) delays() (d memberstatus.Delays) {
 	d.Process, d.Store = c.o.Server.Delays()
 	if c.poller.Quorum != nil {
 		d.Disk = c.poller.Quorum.DiskDelays()
@@ -20,7 +20,7 @@ func (c *Census) delays() (d memberstatus.Delays) {
 }
 
 // compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
-func (c *Census) compareDelays(reports map[string]report) {
+func (c *Collector) compareDelays(reports map[string]report) {
 	var serving []memberstatus.Delays
 	size := 1
 	for _, m := range c.members() {
@@ -42,7 +42,7 @@ func (c *Census) compareDelays(reports map[string]report) {
 }
 
 // unreached returns the servers that this one has been missing for a while.
-func (c *Census) unreached(now time.Time) (names []string) {
+func (c *Collector) unreached(now time.Time) (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(c.others)) {
@@ -55,7 +55,7 @@ func (c *Census) unreached(now time.Time) (names []string) {
 
 // nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
-func (c *Census) nameCuts(m *membership.Membership, now time.Time) {
+func (c *Collector) nameCuts(m *membership.Membership, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	steady := func(member membership.Member) bool {

@@ -14,13 +14,13 @@ import (
 
 const absencesPath = "/absences"
 
-func (c *Census) serveAbsences(w http.ResponseWriter, r *http.Request) {
+func (c *Collector) serveAbsences(w http.ResponseWriter, r *http.Request) {
 	since, _ := strconv.ParseInt(r.FormValue("since"), 10, 64)       // 0 on failure, which means all
 	_ = json.NewEncoder(w).Encode(c.o.Absences(time.Unix(since, 0))) // the caller may have gone
 }
 
 // Attendance asks all servers when they served no client. While a ZooKeeper serves the tree, nobody misses them.
-func (c *Census) Attendance(ctx context.Context, since time.Time) incident.Attendance {
+func (c *Collector) Attendance(ctx context.Context, since time.Time) incident.Attendance {
 	a := incident.Attendance{Self: c.o.Name, External: !c.o.Backend.Embedded, Absences: map[string][]incident.Absence{}}
 	if c.o.Server.Source() != nil {
 		return a

@@ -17,7 +17,7 @@ type card struct {
 
 // readCards reads the notes of the live servers, and returns their IDs. A server that has restarted has two notes for
 // a few seconds, and the new one wins. If their order is not known, the one that remains wins in the end.
-func (c *Census) readCards(notes map[string][]byte) (live map[string]bool) {
+func (c *Collector) readCards(notes map[string][]byte) (live map[string]bool) {
 	live = map[string]bool{}
 	var all []*other
 	for id, note := range notes {
@@ -43,7 +43,7 @@ func (c *Census) readCards(notes map[string][]byte) (live map[string]bool) {
 
 // presumeCards stands in for the cards of members that have started while etcd is full, and so cannot post one. Unless
 // --relay-listen says otherwise, a member takes questions at its peer port.
-func (c *Census) presumeCards(members []member.PeerState) {
+func (c *Collector) presumeCards(members []member.PeerState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {

@@ -22,7 +22,7 @@ func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
 		"early; early late; early late; ": "late",     // it is down, and stays listed
 	} {
 		for range 50 { // the notes come in a random order
-			c := &Census{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
+			c := &Collector{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
 			for live := range strings.SplitSeq(polls, ";") {
 				notes := map[string][]byte{}
 				for id := range strings.FieldsSeq(live) {
@@ -38,9 +38,9 @@ func TestRestartedServerIsKnownByItsNewCard(t *testing.T) {
 }
 
 func TestPresumedCardYieldsToARealOne(t *testing.T) {
-	c := &Census{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
+	c := &Collector{o: Options{Name: "a"}, others: map[string]*other{}, names: map[string]string{}}
 	members := []member.PeerState{
-		{Member: bootstrap.Member{Name: "b"}, Greeting: &bootstrap.Greeting{URL: "https://b:2380"}},
+		{Member: bootstrap.Member{Name: "b"}, Greeting: &bootstrap.Handshake{URL: "https://b:2380"}},
 		{Member: bootstrap.Member{Name: "down"}},
 	}
 	if c.presumeCards(members); len(c.others) != 1 || c.others["b"].Address != "b:2380" {

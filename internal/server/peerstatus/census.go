@@ -36,7 +36,7 @@ const (
 	topic = "census"
 )
 
-// Options configures a Census.
+// Options configures a Collector.
 type Options struct {
 	Server  *zkserver.Server
 	Backend *backend.Backend
@@ -61,8 +61,8 @@ type Options struct {
 	Routes map[string]http.Handler
 }
 
-// Census is one server's view of all servers of the quorum.
-type Census struct {
+// Collector is one server's view of all servers of the quorum.
+type Collector struct {
 	o        Options
 	began    time.Time
 	poller   *member.Poller
@@ -113,15 +113,15 @@ type other struct {
 	silent time.Time // the last poll that it did not answer, or when it became known
 }
 
-// New returns a Census. It knows only this server until Run is called.
-func New(o Options) *Census {
-	c := &Census{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
+// New returns a Collector. It knows only this server until Run is called.
+func New(o Options) *Collector {
+	c := &Collector{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
 	c.began, c.poller, c.client = time.Now(), o.Backend.Poller, newClient(dialTLS(o.trust()))
 	return c
 }
 
 // Run asks the other servers, and answers their requests, until ctx ends.
-func (c *Census) Run(ctx context.Context) {
+func (c *Collector) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer c.client.CloseIdleConnections()
@@ -135,7 +135,7 @@ func (c *Census) Run(ctx context.Context) {
 }
 
 // count asks the other servers for their reports.
-func (c *Census) count(ctx context.Context) {
+func (c *Collector) count(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
 	defer cancel()
 	var asking sync.WaitGroup
@@ -188,7 +188,7 @@ func (c *Census) count(ctx context.Context) {
 }
 
 // members returns the members as of the last round. Unless an embedded etcd lists them, they lack this server.
-func (c *Census) members() []member.PeerState {
+func (c *Collector) members() []member.PeerState {
 	if c.poller.Quorum != nil {
 		return c.poller.Members()
 	}
@@ -198,7 +198,7 @@ func (c *Census) members() []member.PeerState {
 }
 
 // own returns this server's report.
-func (c *Census) own() membership.Member {
+func (c *Collector) own() membership.Member {
 	m := c.o.Report()
 	m.Name, m.Role = c.o.Name, membership.MemberFollower
 	if host, port, _ := net.SplitHostPort(m.ClientAddress); net.ParseIP(host).IsUnspecified() {
@@ -219,22 +219,22 @@ func (c *Census) own() membership.Member {
 
 // leads reports whether this server's etcd is the leader. With an external etcd, it reports whether this server
 // writes for all.
-func (c *Census) leads() bool {
+func (c *Collector) leads() bool {
 	if c.o.Backend.Kind == backend.KindMember {
 		return c.o.Backend.Leads()
 	}
 	return c.o.Backend.Embedded || c.o.Server.Writer().Here
 }
 
-// MemberName implements monitor.Census.
-func (c *Census) MemberName(id string) string {
+// MemberName implements monitor.PeerStatus.
+func (c *Collector) MemberName(id string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.names[id]
 }
 
-// Membership implements monitor.Census.
-func (c *Census) Membership() *membership.Membership {
+// Membership implements monitor.PeerStatus.
+func (c *Collector) Membership() *membership.Membership {
 	m, own := &membership.Membership{}, c.own()
 	if c.poller.External != nil {
 		*m = c.poller.External()
@@ -266,7 +266,7 @@ func (c *Census) Membership() *membership.Membership {
 }
 
 // explainDoubts sets why, and since when, a member that answers does not count.
-func (c *Census) explainDoubts(counted []membership.Member, now time.Time) {
+func (c *Collector) explainDoubts(counted []membership.Member, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	doubted := map[string]time.Time{}
@@ -280,7 +280,7 @@ func (c *Census) explainDoubts(counted []membership.Member, now time.Time) {
 }
 
 // view judges a member, and converts it to the form in which the API shows it. own is this server's report.
-func (c *Census) view(polled member.PeerState, own membership.Member, now time.Time) membership.Member {
+func (c *Collector) view(polled member.PeerState, own membership.Member, now time.Time) membership.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var last membership.Member

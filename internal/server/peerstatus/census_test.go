@@ -41,13 +41,13 @@ func TestViewOfAnotherMember(t *testing.T) {
 			want: shown{up: true, problem: "runs 1.2.0, which cannot run beside " + version.Number +
 				" (upgrade all members to " + version.Oldest + " first, or stop all members)"}},
 		"down": {member.PeerState{Problem: "does not answer"}, heard(aside, 0, s), shown{problem: "does not answer"}},
-		"a hung disk": {member.PeerState{Greeting: &bootstrap.Greeting{Flush: time.Minute}}, heard(aside, 0, s),
+		"a hung disk": {member.PeerState{Greeting: &bootstrap.Handshake{Flush: time.Minute}}, heard(aside, 0, s),
 			shown{true, true, "is slow", "disk", 1}},
-		"a locked database": {member.PeerState{Greeting: &bootstrap.Greeting{Locked: time.Minute}}, heard(aside, 0, s),
+		"a locked database": {member.PeerState{Greeting: &bootstrap.Handshake{Locked: time.Minute}}, heard(aside, 0, s),
 			shown{true, false, "hangs, because its database is locked", "database", 1}},
 	} {
 		c.polled.Name = "b"
-		census := &Census{poller: &member.Poller{}, others: map[string]*other{"b": c.other}}
+		census := &Collector{poller: &member.Poller{}, others: map[string]*other{"b": c.other}}
 		m := census.view(c.polled, membership.Member{}, now)
 		if got := (shown{m.Up, m.Aside, m.Problem, m.Hangs, m.Clients}); got != c.want {
 			t.Errorf("%s: got %+v; want %+v", name, got, c.want)

@@ -6,7 +6,7 @@
 // reports. That needs no majority, and works with both an embedded and an external etcd. The leader writes the
 // quorum's events to the store, so that all members show the same list, the story.
 //
-// A Census is safe for concurrent use.
+// A Collector is safe for concurrent use.
 //
 // In each round a member also has the others confirm its tree. It counts as up only if they do, and stops serving
 // while they contradict it.

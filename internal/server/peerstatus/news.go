@@ -17,7 +17,7 @@ import (
 const farewellTimeout = 500 * time.Millisecond
 
 // farewell records that this server is stopping on purpose. That needs a majority.
-func (c *Census) farewell(ctx context.Context) {
+func (c *Collector) farewell(ctx context.Context) {
 	select {
 	case <-c.o.Backend.Done(): // it has failed
 		return
@@ -41,7 +41,7 @@ type facts struct {
 }
 
 // factsOf returns the facts about each member, by name.
-func (c *Census) factsOf(polled []member.PeerState) map[string]facts {
+func (c *Collector) factsOf(polled []member.PeerState) map[string]facts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	all := map[string]facts{}
@@ -111,7 +111,7 @@ func losses(story []membership.MemberEvent, polled []member.PeerState, now time.
 }
 
 // withRestores adds the losses that are noted in the store: restores of an external etcd, and `member survive`.
-func (c *Census) withRestores(all []membership.MemberEvent) []membership.MemberEvent {
+func (c *Collector) withRestores(all []membership.MemberEvent) []membership.MemberEvent {
 	for _, l := range c.o.Server.Losses() {
 		e := membership.MemberEvent{
 			Time: l.Noticed, Kind: membership.MemberLost, From: l.From, To: l.To, Reason: l.Cause(),

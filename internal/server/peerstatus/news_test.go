@@ -16,16 +16,16 @@ func TestNewsOfGreetings(t *testing.T) {
 		{Kind: membership.MemberLeads, Member: "a"},
 		{Time: at(10), Kind: membership.MemberDown, Member: "b", Stopped: true, Started: at(1)},
 	}
-	replaced := bootstrap.Greeting{
+	replaced := bootstrap.Handshake{
 		ID: "2", Replaced: "its disk was rolled back", Lost: &bootstrap.Loss{From: at(3), To: at(5)},
 	}
 	ids := map[string]string{}
 	for _, c := range []struct {
 		now, started int64
-		greeting     bootstrap.Greeting
+		greeting     bootstrap.Handshake
 		want         []event
 	}{
-		{11, 1, bootstrap.Greeting{ID: "1"}, nil}, // it is still stopping
+		{11, 1, bootstrap.Handshake{ID: "1"}, nil}, // it is still stopping
 		{20, 19, replaced, []event{
 			{
 				Time: at(20), Kind: membership.MemberUp, Member: "b", LastedMs: 10_000,
@@ -34,7 +34,7 @@ func TestNewsOfGreetings(t *testing.T) {
 			{Time: at(20), Kind: membership.MemberLost, Member: "b", From: at(3), To: at(5)},
 		}},
 		{21, 19, replaced, nil},
-		{30, 29, bootstrap.Greeting{ID: "3"}, []event{{
+		{30, 29, bootstrap.Handshake{ID: "3"}, []event{{
 			Time: at(30), Kind: membership.MemberUp, Member: "b", Replaced: true,
 			Reason: "it came back without its data",
 		}}},
@@ -44,7 +44,7 @@ func TestNewsOfGreetings(t *testing.T) {
 			Members: []membership.Member{{Name: "b", Up: true, Since: at(c.started)}},
 			Losses:  losses(story, polled, at(c.now)),
 		}
-		seen := observer{facts: new(Census).factsOf(polled)}
+		seen := observer{facts: new(Collector).factsOf(polled)}
 		got := seen.news(story, ids, m, "a", 0, at(c.now))
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)

@@ -66,7 +66,7 @@ func (l opaque) Accept() (net.Conn, error) {
 	return struct{ net.Conn }{c}, err
 }
 
-func (c *Census) serve(ctx context.Context) {
+func (c *Collector) serve(ctx context.Context) {
 	mux := http.NewServeMux()
 	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
 		own := c.own()
@@ -112,7 +112,7 @@ func answering[A any](answer func(context.Context) (A, error)) http.Handler {
 }
 
 // get requests path from the server at address, and passes the response body to read.
-func (c *Census) get(ctx context.Context, address, path string, read func(io.Reader) error) error {
+func (c *Collector) get(ctx context.Context, address, path string, read func(io.Reader) error) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (c *Census) get(ctx context.Context, address, path string, read func(io.Rea
 }
 
 // addresses returns the addresses of the other servers, by name.
-func (c *Census) addresses() map[string]string {
+func (c *Collector) addresses() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	all := map[string]string{}
@@ -142,7 +142,7 @@ func (c *Census) addresses() map[string]string {
 }
 
 // Each requests a path of Options.Routes from each other server in turn, until read accepts a response.
-func (c *Census) Each(ctx context.Context, path string, read func(io.Reader) error) error {
+func (c *Collector) Each(ctx context.Context, path string, read func(io.Reader) error) error {
 	failed := errors.New("no other member is known")
 	for _, address := range c.addresses() {
 		if failed = c.get(ctx, address, path, read); failed == nil {
@@ -153,12 +153,12 @@ func (c *Census) Each(ctx context.Context, path string, read func(io.Reader) err
 }
 
 // askAll requests path from all other servers in parallel. It returns the answers by server name.
-func askAll[A any](ctx context.Context, c *Census, path string) map[string]A {
+func askAll[A any](ctx context.Context, c *Collector, path string) map[string]A {
 	return AskAll[A](ctx, c, path, 0)
 }
 
 // AskAll is like askAll, for a path of Options.Routes whose handler needs up to extra time.
-func AskAll[A any](ctx context.Context, c *Census, path string, extra time.Duration) map[string]A {
+func AskAll[A any](ctx context.Context, c *Collector, path string, extra time.Duration) map[string]A {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer+extra)
 	defer cancel()
 	answers := map[string]A{}
@@ -186,7 +186,7 @@ type cache[A any] struct {
 }
 
 // ask returns the answers, and the names of the members that have not answered.
-func (k *cache[A]) ask(ctx context.Context, c *Census, path string) (answers map[string]A, missing []string) {
+func (k *cache[A]) ask(ctx context.Context, c *Collector, path string) (answers map[string]A, missing []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if time.Since(k.at) > maxCacheAge {
@@ -196,7 +196,7 @@ func (k *cache[A]) ask(ctx context.Context, c *Census, path string) (answers map
 }
 
 // silent returns the names of the other members that have not answered.
-func silent[A any](c *Census, answers map[string]A) (names []string) {
+func silent[A any](c *Collector, answers map[string]A) (names []string) {
 	for _, m := range c.Membership().Members {
 		if _, answered := answers[m.Name]; !answered && m.Name != c.o.Name {
 			names = append(names, m.Name)
@@ -205,8 +205,8 @@ func silent[A any](c *Census, answers map[string]A) (names []string) {
 	return names
 }
 
-// Loads implements monitor.Census.
-func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]sourceapi.Load, []string) {
+// Loads implements monitor.PeerStatus.
+func (c *Collector) Loads(ctx context.Context, since time.Time) (map[string][]sourceapi.Load, []string) {
 	all := askAll[[]sourceapi.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
 	own, err := c.o.Loads(since)
 	if err != nil {
@@ -216,8 +216,8 @@ func (c *Census) Loads(ctx context.Context, since time.Time) (map[string][]sourc
 	return all, silent(c, all)
 }
 
-// AddSessions implements monitor.Census.
-func (c *Census) AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string) {
+// AddSessions implements monitor.PeerStatus.
+func (c *Collector) AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string) {
 	answers, missing := c.sessions.ask(ctx, c, sessionsPath)
 	kept := map[hbasemodel.SessionID]*hbasemodel.Session{}
 	for _, answer := range answers {
@@ -238,8 +238,8 @@ func (c *Census) AddSessions(ctx context.Context, sessions []*hbasemodel.Session
 	return missing
 }
 
-// AddWatches implements monitor.Census.
-func (c *Census) AddWatches(ctx context.Context, w *hbasemodel.Watches) (missing []string) {
+// AddWatches implements monitor.PeerStatus.
+func (c *Collector) AddWatches(ctx context.Context, w *hbasemodel.Watches) (missing []string) {
 	answers, missing := c.watches.ask(ctx, c, watchesPath)
 	for _, answer := range answers {
 		w.Total, w.BySession = w.Total+answer.Total, append(w.BySession, answer.BySession...)

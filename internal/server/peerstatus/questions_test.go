@@ -25,7 +25,7 @@ func TestRoundsReuseConnections(t *testing.T) {
 	}))
 	defer member.Close()
 	var dials atomic.Int64
-	c := Census{client: newClient(func(ctx context.Context, network, address string) (net.Conn, error) {
+	c := Collector{client: newClient(func(ctx context.Context, network, address string) (net.Conn, error) {
 		dials.Add(1)
 		return new(net.Dialer).DialContext(ctx, network, address)
 	})}

@@ -54,8 +54,8 @@ func (s *story) revision() store.Revision {
 	return s.rev
 }
 
-// Events implements monitor.Census. Without a majority, it returns the events that it read last.
-func (c *Census) Events() []membership.MemberEvent {
+// Events implements monitor.PeerStatus. Without a majority, it returns the events that it read last.
+func (c *Collector) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)
 		defer cancel()
@@ -68,7 +68,7 @@ func (c *Census) Events() []membership.MemberEvent {
 	return all
 }
 
-func (c *Census) readStory(ctx context.Context) (events []membership.MemberEvent, rev store.Revision, err error) {
+func (c *Collector) readStory(ctx context.Context) (events []membership.MemberEvent, rev store.Revision, err error) {
 	kv, err := c.o.Keys.Get(ctx, storyKey)
 	if err != nil {
 		return nil, 0, err
@@ -95,7 +95,7 @@ type observer struct {
 
 // record appends to the story while this server is the leader, and after it has outlived a majority.
 // A single server records only its moves.
-func (c *Census) record(ctx context.Context) {
+func (c *Collector) record(ctx context.Context) {
 	var seen observer
 	var recorded string // the last state that the story is known to contain
 	for c.o.Backend.Kind != backend.KindEmbedded && timeouts.Sleep(ctx, checkInterval) == nil {
@@ -261,7 +261,7 @@ func (o *observer) news(
 }
 
 // add appends one event to the story.
-func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err error) {
+func (c *Collector) add(ctx context.Context, event membership.MemberEvent) (err error) {
 	const attempts = 3 // the leader may be extending the story
 	for range attempts {
 		err = c.extend(ctx, func(story []membership.MemberEvent, _ map[string]string) []membership.MemberEvent {
@@ -280,7 +280,7 @@ func (c *Census) add(ctx context.Context, event membership.MemberEvent) (err err
 }
 
 // extend adds events to the story, unless another server has changed it meanwhile. news may change the IDs.
-func (c *Census) extend(
+func (c *Collector) extend(
 	ctx context.Context, news func(story []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)

@@ -18,7 +18,7 @@ func TestLaggingMemberGetsNoTestimony(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	c, last := Census{o: Options{Server: server}}, server.Zxid()
+	c, last := Collector{o: Options{Server: server}}, server.Zxid()
 	for zxid, want := range map[znode.Zxid]int{
 		last - 100: http.StatusServiceUnavailable, last: http.StatusOK, last + 100: http.StatusOK,
 	} {

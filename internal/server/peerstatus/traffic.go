@@ -11,15 +11,15 @@ import (
 const trafficPath = "/traffic"
 
 // countTraffic asks the other servers what their clients did.
-func (c *Census) countTraffic(ctx context.Context) {
+func (c *Collector) countTraffic(ctx context.Context) {
 	answers := askAll[hbasemodel.Traffic](ctx, c, trafficPath)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.traffic = answers
 }
 
-// AddTraffic implements monitor.Census.
-func (c *Census) AddTraffic(t *hbasemodel.Traffic) {
+// AddTraffic implements monitor.PeerStatus.
+func (c *Collector) AddTraffic(t *hbasemodel.Traffic) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(c.traffic)) {

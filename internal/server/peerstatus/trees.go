@@ -56,7 +56,7 @@ type hearing struct {
 }
 
 // testify answers a member that asks for the digest at its own last zxid.
-func (c *Census) testify(w http.ResponseWriter, r *http.Request) {
+func (c *Collector) testify(w http.ResponseWriter, r *http.Request) {
 	zxid, _ := strconv.ParseInt(r.FormValue("zxid"), 10, 64) // 0 on failure, which no tree has
 	answering(func(ctx context.Context) (t testimony, err error) {
 		server := c.o.Server
@@ -82,12 +82,12 @@ func (c *Census) testify(w http.ResponseWriter, r *http.Request) {
 
 // comparesTrees reports whether the members have to prove themselves. They need not while a ZooKeeper serves the
 // tree, or if they share an external etcd.
-func (c *Census) comparesTrees() bool {
+func (c *Collector) comparesTrees() bool {
 	return c.o.Backend.Kind == backend.KindMember && c.o.Server.Source() == nil
 }
 
 // compareTrees asks the other members about this one's tree, and keeps clients away while they object to it.
-func (c *Census) compareTrees(ctx context.Context) {
+func (c *Collector) compareTrees(ctx context.Context) {
 	server := c.o.Server
 	h := hearing{own: server.Replica().Digest(), trusted: !c.comparesTrees()}
 	if !h.trusted {
@@ -105,7 +105,7 @@ func (c *Census) compareTrees(ctx context.Context) {
 }
 
 // cannotTestify reports whether a member has no port for questions.
-func (c *Census) cannotTestify(m member.PeerState) bool {
+func (c *Collector) cannotTestify(m member.PeerState) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	o := c.others[m.Name]

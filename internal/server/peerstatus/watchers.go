@@ -12,8 +12,8 @@ import (
 
 const watchersPath = "/watchers"
 
-// Watchers implements monitor.Census.
-func (c *Census) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string) {
+// Watchers implements monitor.PeerStatus.
+func (c *Collector) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string) {
 	filter, _ := json.Marshal(f) // cannot fail for this type
 	answers := askAll[[]hbasemodel.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
 	for _, answer := range answers {
@@ -23,7 +23,7 @@ func (c *Census) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows [
 }
 
 // serveWatchers answers another member's call of Watchers.
-func (c *Census) serveWatchers(w http.ResponseWriter, r *http.Request) {
+func (c *Collector) serveWatchers(w http.ResponseWriter, r *http.Request) {
 	answering(func(ctx context.Context) ([]hbasemodel.Watch, error) {
 		var f hbasemodel.WatchFilter
 		if err := json.Unmarshal([]byte(r.FormValue("filter")), &f); err != nil {

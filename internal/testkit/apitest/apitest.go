@@ -125,7 +125,7 @@ func Furnished() *sourcetest.Quorum {
 }
 
 // Watched follows a quorum until the test ends, and is back when it has been seen.
-func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Lookout {
+func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Monitor {
 	t.Helper()
 	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -137,7 +137,7 @@ func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Loo
 }
 
 // Reach waits until something holds.
-func Reach(t testing.TB, l *monitor.Lookout, holds func() bool) {
+func Reach(t testing.TB, l *monitor.Monitor, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -160,7 +160,7 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 }
 
 // Looking follows a Furnished cluster in which meta holds hbase:meta and master is active, and makes look-ups there.
-func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Lookout {
+func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Monitor {
 	t.Helper()
 	q := Furnished()
 	q.Write("/hbase/rs/"+meta.String(), payload.RegionServerInfo{}, 0x91)
@@ -169,6 +169,6 @@ func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Lookout {
 	l := Watched(t, q, "/hbase")
 	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
 	t.Cleanup(a.Close)
-	l.UseAtlas(a)
+	l.UseLocators(a)
 	return l
 }

@@ -119,7 +119,7 @@ func (v *pageView) Chart() *chart {
 			c.lane("Slow requests/s to hquorum", numbers(loads, func(l sourceapi.Load) float64 { return l.Slow })))
 	}
 	c.addTerms(s.Terms.Rows)
-	for _, l := range slices.Compact([]*monitor.Lookout{latest, v.board.l}) {
+	for _, l := range slices.Compact([]*monitor.Monitor{latest, v.board.l}) {
 		if found, err := l.Anomalies(s.Cluster.Parent); err == nil { // otherwise the cluster did not exist then
 			c.addProblems(found, l == latest)
 		}

@@ -31,7 +31,7 @@ type Options struct {
 	Oldest func() time.Time
 	// Recent returns the present as the history has it, for the same readers as the handler's Lookout. The caller calls
 	// end when it has read what it needs. Recent is nil without a history.
-	Recent func(ctx context.Context) (l *monitor.Lookout, end func(), err error)
+	Recent func(ctx context.Context) (l *monitor.Monitor, end func(), err error)
 }
 
 // maxStreams bounds the pages that are kept up to date at once. Those above it
@@ -40,20 +40,20 @@ const maxStreams = 128
 
 // board is one dashboard.
 type board struct {
-	l       *monitor.Lookout
+	l       *monitor.Monitor
 	log     zerolog.Logger
 	now     func() time.Time
 	answers answers
 	grids   grids
-	streams chan struct{}  // one element a stream
-	turn    chan struct{}  // capacity 1; see awaitTurn
-	atlas   *regions.Atlas // nil: no look-ups
+	streams chan struct{} // one element a stream
+	turn    chan struct{} // capacity 1; see awaitTurn
+	atlas   *regions.Pool // nil: no look-ups
 	// remembers is Options.Remembers.
 	remembers bool
 	load      func(since time.Time) []sourceapi.Load
 	down      func(since time.Time) []incident.Absence
 	oldest    func() time.Time
-	recent    func(context.Context) (*monitor.Lookout, func(), error)
+	recent    func(context.Context) (*monitor.Monitor, func(), error)
 }
 
 // Handler serves the dashboard of l.Public(), which hides what ACLs protect. Behind a login, pass l.Unrestricted().
@@ -63,7 +63,7 @@ type board struct {
 //	GET /live?page=NAME      its changes, as server-sent events
 //	GET /data?path=ZNODE     all the data of a znode
 //	GET /assets/…            style, script and icon
-func Handler(l *monitor.Lookout, o Options) http.Handler {
+func Handler(l *monitor.Monitor, o Options) http.Handler {
 	l = l.Public()
 	b := newBoard(l, o)
 	mux := http.NewServeMux()
@@ -81,8 +81,8 @@ func Handler(l *monitor.Lookout, o Options) http.Handler {
 	return guarded(mux)
 }
 
-func newBoard(l *monitor.Lookout, o Options) *board {
-	b := &board{l: l, log: o.Log, now: o.Now, atlas: l.Atlas(), remembers: o.Remembers, load: o.Load, down: o.Down}
+func newBoard(l *monitor.Monitor, o Options) *board {
+	b := &board{l: l, log: o.Log, now: o.Now, atlas: l.Locators(), remembers: o.Remembers, load: o.Load, down: o.Down}
 	b.oldest, b.streams, b.turn = o.Oldest, make(chan struct{}, maxStreams), make(chan struct{}, 1)
 	b.recent = o.Recent
 	switch {

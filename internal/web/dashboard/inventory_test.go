@@ -35,7 +35,7 @@ func TestInventory(t *testing.T) {
 				Backlog: &hbasemodel.Backlog{WALs: 7, LagMs: 9000},
 			}},
 		})
-		r.l.Reexamine()
+		r.l.Reevaluate()
 		r.shows("/", "<b>2</b> tables", "ready after 24 s", "7 WALs", "</span>off</span>")
 		r.hides("/", "normalizer")
 		r.shows("/", "0 of 1 region server up, 1 not answering")

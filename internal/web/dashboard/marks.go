@@ -72,7 +72,7 @@ func rank(h apitypes.DescribedEvent) int {
 }
 
 // happenings returns a cluster's events after a time.
-func happenings(l *monitor.Lookout, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
+func happenings(l *monitor.Monitor, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
 	m := l.Model()
 	for _, e := range m.Events(0, math.MaxInt).Events {
 		if e.Cluster == cluster && e.Time.After(after) {

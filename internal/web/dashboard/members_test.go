@@ -15,7 +15,7 @@ import (
 )
 
 // oneDown is a Census of three members, of which one is down.
-type oneDown struct{ monitor.Census }
+type oneDown struct{ monitor.PeerStatus }
 
 func (oneDown) Membership() *membership.Membership {
 	members := []membership.Member{
@@ -33,8 +33,8 @@ func (oneDown) Events() []membership.MemberEvent { return make([]membership.Memb
 func (oneDown) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
 
 func TestRulesIncludeTheQuorums(t *testing.T) {
-	for _, census := range []monitor.Census{oneDown{}, nil} {
-		v := &pageView{board: &board{l: monitor.New(monitor.Options{Census: census})}}
+	for _, census := range []monitor.PeerStatus{oneDown{}, nil} {
+		v := &pageView{board: &board{l: monitor.New(monitor.Options{PeerStatus: census})}}
 		got := v.memberRules()[1]
 		if got.ID != "Q2" || (got.Found == 1) != (census != nil) || got.Blind != (census == nil) {
 			t.Errorf("with the census %v: got %s, found %d, skipped %v; want Q2, found with a census, else skipped",
@@ -49,10 +49,10 @@ func TestRulesIncludeTheQuorums(t *testing.T) {
 }
 
 func TestProblemsIncludeTheQuorums(t *testing.T) {
-	for _, census := range []monitor.Census{oneDown{}, nil} {
+	for _, census := range []monitor.PeerStatus{oneDown{}, nil} {
 		q := sourcetest.NewQuorum(time.Now)
 		q.Cluster(1, 0)
-		l := monitor.New(monitor.Options{Quorum: q, Census: census})
+		l := monitor.New(monitor.Options{Quorum: q, PeerStatus: census})
 		q.Tell(l.Model())
 		r := &rig{t: t, http: Handler(l, Options{})}
 		for _, path := range []string{"/", "/doctor"} {
@@ -66,7 +66,7 @@ func TestProblemsIncludeTheQuorums(t *testing.T) {
 }
 
 func TestTheAddressesOfAllMembers(t *testing.T) {
-	v := &pageView{board: &board{l: monitor.New(monitor.Options{Census: oneDown{}})}}
+	v := &pageView{board: &board{l: monitor.New(monitor.Options{PeerStatus: oneDown{}})}}
 	if got, want := strings.Join(v.QuorumAddresses(), ","), "a:2181,b:2182,ADDRESS-OF-c"; got != want {
 		t.Errorf("QuorumAddresses() = %s; want %s", got, want)
 	}
@@ -75,7 +75,7 @@ func TestTheAddressesOfAllMembers(t *testing.T) {
 func TestListsSayThatTheyAreCut(t *testing.T) {
 	q := sourcetest.NewQuorum(time.Now)
 	q.Cluster(1, 0)
-	l := monitor.New(monitor.Options{Quorum: q, Census: oneDown{}, Events: 5})
+	l := monitor.New(monitor.Options{Quorum: q, PeerStatus: oneDown{}, Events: 5})
 	q.Tell(l.Model())
 	for n := range 120 {
 		at := time.Unix(int64(n), 0)

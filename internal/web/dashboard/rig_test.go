@@ -21,7 +21,7 @@ import (
 type rig struct {
 	t    testing.TB
 	q    *sourcetest.Quorum
-	l    *monitor.Lookout
+	l    *monitor.Monitor
 	http http.Handler
 }
 

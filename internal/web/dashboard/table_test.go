@@ -46,7 +46,7 @@ func tabled(t *testing.T, h *fakehbase.HBase) (*board, *sourcetest.Quorum) {
 			t.Fatal(err)
 		}
 	}
-	l.UseAtlas(a)
+	l.UseLocators(a)
 	return newBoard(l, Options{}), q
 }
 

@@ -64,7 +64,7 @@ func TestAgainstHBase(t *testing.T) {
 }
 
 // compare prints both and compares them.
-func compare(t *testing.T, l *monitor.Lookout, ctx context.Context, version, class, addr, what string) {
+func compare(t *testing.T, l *monitor.Monitor, ctx context.Context, version, class, addr, what string) {
 	t.Helper()
 	classpath, err := peer.Classpath(ctx, "hbase-"+version, func(line string) { t.Log(line) })
 	if err != nil {
@@ -106,7 +106,7 @@ func comparable(dump string) []string {
 }
 
 // look follows a ZooKeeper until the test ends, and is back when it was seen.
-func look(t *testing.T, addr string) *monitor.Lookout {
+func look(t *testing.T, addr string) *monitor.Monitor {
 	t.Helper()
 	source, err := zksource.New(zksource.Options{Servers: []string{addr}, SessionTimeout: 6 * time.Second})
 	if err != nil {
@@ -121,7 +121,7 @@ func look(t *testing.T, addr string) *monitor.Lookout {
 	return l
 }
 
-func await(t *testing.T, l *monitor.Lookout, holds func() bool) {
+func await(t *testing.T, l *monitor.Monitor, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

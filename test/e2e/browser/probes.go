@@ -36,7 +36,7 @@ func (s *Stage) probe(outage bool) {
 		}
 		model.SetProbes(c.Parent, p)
 	}
-	s.l.Reexamine()
+	s.l.Reevaluate()
 }
 
 // addOutage adds the regions of a dead server whose WAL cannot be split, and a server on which writes hang.

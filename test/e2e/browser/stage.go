@@ -29,8 +29,8 @@ type Stage struct {
 	// Page is the dashboard, Cues what happens in the quorum: POST /NAME.
 	Page, Cues http.Handler
 
-	l     *monitor.Lookout
-	atlas *regions.Atlas
+	l     *monitor.Monitor
+	atlas *regions.Pool
 	props props
 	ctx   context.Context
 	stop  context.CancelFunc
@@ -149,7 +149,7 @@ func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
 	l := monitor.New(monitor.Options{Quorum: q, Log: log})
 	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Log: log})
-	l.UseAtlas(a)
+	l.UseLocators(a)
 	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy, Down: down})
 	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}
 	s.ctx, s.stop = context.WithCancel(context.Background())
