@@ -1,9 +1,67 @@
 package commit
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hquorum/hquorum/internal/zkserver/tree"
+	"github.com/hquorum/hquorum/shim/znode"
 )
+
+// These errors can appear in Outcome.Err, in addition to the store's.
+var (
+	// ErrClosed means that the Committer was closed.
+	ErrClosed = errors.New("commit: closed")
+	// ErrCopy means that the tree is a copy of a ZooKeeper ensemble's (record.CopySource). Only that ensemble accepts
+	// writes.
+	ErrCopy = errors.New("commit: the tree is a copy of a ZooKeeper's, which accepts the writes")
+	// ErrBlocked means that an earlier write of the session ended without an answer.
+	ErrBlocked = errors.New("commit: an earlier write of the session was not answered")
+)
+
+// Write is a request for a change.
+type Write struct {
+	Request tree.Request
+	// Done is called exactly once for each Write that Submit accepted. Within a session the calls follow the order of
+	// Submit, except for writes that end without an answer. Done runs in one of the goroutines that update the replica,
+	// usually under the replica's lock: it must be short, and must not block, submit or read the replica. It is nil if
+	// Request.ForwardedBy is set.
+	Done func(Outcome)
+	// Term is the term for which another server forwarded the write to this one. The write is dropped when that term
+	// ends. Term is 0 for this server's own writes.
+	Term znode.Zxid
+
+	wanted   context.Context // if set, the write is dropped unless it has left this server before that ends
+	since    time.Time
+	answered atomic.Bool
+	// forwarded is the term in which this server last forwarded the write. That term's writer may perform the write
+	// until another server writes a record.
+	forwarded znode.Zxid
+}
+
+// abandoned reports whether the write can be dropped because nobody waits for it.
+func (w *Write) abandoned() bool { return w.wanted != nil && w.wanted.Err() != nil && w.forwarded == 0 }
+
+// Outcome is how a Write ended.
+type Outcome struct {
+	// Result is the answer if Err is nil.
+	Result tree.Result
+	// Zxid is the zxid for the reply: that of the write's transaction or, if the request changed nothing, that of the
+	// preceding transaction.
+	Zxid znode.Zxid
+	// Err means that there is no answer, and the caller must close the connection without sending one. If Err matches
+	// store.ErrUnknown, the write may have taken effect, or may still do so until its session is moved. Otherwise it
+	// never will.
+	Err error
+}
+
+// Failure returns why the write failed or got no answer, or nil if it succeeded.
+func (o Outcome) Failure() error { return cmp.Or(o.Err, o.Result.Err) }
 
 // queue holds the writes that are not yet planned. It has one reader, which it wakes when the requested number of
 // writes has arrived, instead of once for each write.
@@ -110,4 +168,62 @@ func (q *queue) close() {
 	q.closed, q.enough = true, 0
 	q.wake()
 	q.makeRoom()
+}
+
+// blocked is the set of sessions that had a write end without an answer. For each it holds the highest epoch of such a
+// write. The zero value is empty.
+type blocked struct {
+	mu     sync.Mutex
+	epochs map[znode.SessionID]int64
+}
+
+// add blocks the session of r, if it has one.
+func (b *blocked) add(r tree.Request) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if r.Session != 0 {
+		if b.epochs == nil {
+			b.epochs = map[znode.SessionID]int64{}
+		}
+		b.epochs[r.Session] = max(b.epochs[r.Session], r.Epoch)
+	}
+}
+
+// rejects reports whether r must not be performed. The server's own requests, such as moving or closing a session, are
+// always allowed.
+func (b *blocked) rejects(r tree.Request) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	epoch, is := b.epochs[r.Session]
+	return is && r.Epoch <= epoch && !r.Internal
+}
+
+func (b *blocked) has(id znode.SessionID) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_, ok := b.epochs[id]
+	return ok
+}
+
+// remove forgets the sessions that are gone.
+func (b *blocked) remove(gone func(znode.SessionID) bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	maps.DeleteFunc(b.epochs, func(id znode.SessionID, _ int64) bool { return gone(id) })
+}
+
+// unblock forgets the session that op has moved or ended.
+func (b *blocked) unblock(op tree.Op) {
+	switch op := op.(type) {
+	case tree.MoveSession:
+		b.remove(func(id znode.SessionID) bool { return id == op.ID })
+	case tree.CloseSession:
+		b.remove(func(id znode.SessionID) bool { return id == op.ID })
+	}
+}
+
+func (b *blocked) empty() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.epochs) == 0
 }

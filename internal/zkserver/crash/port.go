@@ -7,11 +7,14 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/dialer"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // port is an IP address and port number at which a process has accepted a connection.
@@ -155,4 +158,146 @@ func (d *Detector) firstOpen(
 func hostOf(client string) netip.Addr {
 	address, _ := netip.ParseAddrPort(client)
 	return address.Addr().Unmap()
+}
+
+const (
+	// unusedPort is assigned to no service, and only root may listen there. So whatever accepts a connection to it
+	// accepts all: it is a transparent proxy, on the process's machine or on this one.
+	unusedPort = 4
+	// proxyHeadStart is how long discovery waits for unusedPort, which a firewall may keep from answering.
+	proxyHeadStart = 50 * time.Millisecond
+	// lookAttempts is how often unusedPort must be silent in a row. One lost packet does not undo a refusal.
+	lookAttempts = 3
+)
+
+// reply is what the machine of a process does at unusedPort, unless a proxy accepts there. 0 means none yet.
+type reply int
+
+const (
+	// refusal proves that no proxy takes all ports, or that it is restarting.
+	refusal reply = iota + 1
+	// ignored proves nothing, because a firewall can hide a proxy.
+	ignored
+)
+
+// lookForProxy starts to find out whether a proxy answers for the machine of a port. The end of such a proxy would look
+// like a crash of p. The channel is closed when the result is known.
+//
+// A proxy can arrive at any time, so each new connection whose end would be evidence needs a look of its own.
+func (d *Detector) lookForProxy(ctx context.Context, p *process, to port) <-chan struct{} {
+	done, unused := make(chan struct{}), port(netip.AddrPortFrom(hostOf(string(to)), unusedPort).String())
+	supervisor.Go(ctx, func() {
+		defer close(done)
+		err := d.probe(ctx, unused)
+		for n := 1; n < lookAttempts && err != nil && !refused(err); n++ {
+			err = d.probe(ctx, unused)
+		}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		switch p.looked = time.Now(); {
+		case err == nil:
+			p.proxySeen = p.looked
+		case refused(err):
+			p.unused = refusal
+		case p.absent.IsZero() && p.line != lineBroken: // a machine may vanish with its process
+			p.unused = ignored
+		}
+	})
+	return done
+}
+
+// forgetProxy takes in a line that has lasted from opened until its renewal. If no proxy has answered since, the line
+// was direct. A look that finds none proves nothing by itself, because the proxy may be restarting.
+func (d *Detector) forgetProxy(p *process, opened time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if p.proxySeen.Before(opened) {
+		p.proxySeen = time.Time{}
+	}
+}
+
+// proxied reports whether a proxy answers for the machine of p.
+func (p *process) proxied() bool { return !p.proxySeen.IsZero() }
+
+// direct reports whether there is proof that no proxy answers for the machine of p.
+func (p *process) direct() bool { return p.unused == refusal && !p.proxied() }
+
+// portFailure records why the port of a process accepts no connections. The zero value means that it accepts them.
+type portFailure struct {
+	err   error
+	since time.Time
+}
+
+// A failure is reported only after it has lasted this long. Refusals get more time, because a port also refuses
+// connections while its process starts or stops.
+const (
+	unreachableReportDelay = time.Second
+	refusedReportDelay     = 10 * time.Second
+)
+
+// Unseen explains why this server could not detect the crash of a process.
+type Unseen struct {
+	// Why is empty if the process has no connection. It has then probably crashed, but that is not proved.
+	Why string
+	// Unreachable lists the process's ports, as its znodes name them, if they are unreachable. While the process has a
+	// connection, a port that refuses connections counts as reachable.
+	Unreachable []string
+}
+
+// setFailure records the result of an attempt to connect to p's port. err is nil after a success.
+func (d *Detector) setFailure(p *process, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if p.failure.err == nil {
+		p.failure.since = time.Now()
+	}
+	p.failure.err = err
+}
+
+func (d *Detector) unseen() map[znode.SessionID]Unseen {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	unseen := map[znode.SessionID]Unseen{}
+	for id, p := range d.processes {
+		switch err, lasted := p.failure.err, time.Since(p.failure.since); {
+		case !p.absent.IsZero():
+			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
+				unseen[id] = Unseen{Unreachable: p.names}
+			}
+		case p.proxied() && p.ports != nil:
+			unseen[id] = Unseen{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
+				"its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
+		case p.shared:
+			unseen[id] = Unseen{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
+				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
+		case refused(err) && lasted >= refusedReportDelay:
+			unseen[id] = Unseen{Why: err.Error()}
+		case err != nil && !refused(err) && lasted >= unreachableReportDelay:
+			unseen[id] = Unseen{Why: err.Error(), Unreachable: p.names}
+		case err == nil && p.unused == ignored && p.ports != nil:
+			unseen[id] = Unseen{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
+				"be behind a proxy; let its firewall admit hquorum to that port",
+				hostOf(string(p.ports[0])), unusedPort)}
+		case time.Now().Before(p.pulse.gaps) && d.o.UnreachableTimeout(p.paths[0]) > 0:
+			unseen[id] = Unseen{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
+				"cannot tell when its machine is off", p.ports[0])}
+		}
+	}
+	return unseen
+}
+
+// markShared marks each process whose guessed port is also the port of another connected process. d.mu must be held.
+func (d *Detector) markShared() {
+	byPort := map[port][]*process{}
+	for _, p := range d.processes {
+		if p.ports != nil && p.absent.IsZero() {
+			byPort[p.ports[0]] = append(byPort[p.ports[0]], p)
+		}
+	}
+	for _, same := range byPort {
+		differ := slices.ContainsFunc(same, func(p *process) bool { return !slices.Equal(p.names, same[0].names) })
+		for _, p := range same {
+			p.shared = p.shared || p.guessed && differ
+		}
+	}
 }

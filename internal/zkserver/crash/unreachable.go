@@ -3,9 +3,11 @@ package crash
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/internal/zkserver/session"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -166,4 +168,175 @@ func (d *Detector) endUnreachable(ctx context.Context, p *process, epoch int64, 
 			Dur("after", time.Since(answered).Round(time.Millisecond)).
 			Msg("session ends: its machine has answered no member within --unreachable-timeout")
 	}
+}
+
+// hearingTimeout limits a call to Options.LastReport during an outage. The master of a large cluster answers slowly.
+const hearingTimeout = 2 * time.Second
+
+// hearing is what the master has said about a process during an outage.
+type hearing struct {
+	asked  time.Time // when the latest call began that has returned
+	report report    // the last one that the master has named
+	seen   time.Time // when it first named that report
+}
+
+// confirms reports whether the master was asked after deadline, and late enough to have received another report.
+func (h *hearing) confirms(deadline time.Time) bool {
+	return !h.asked.Before(deadline) && h.asked.Sub(h.seen) >= h.report.patience()
+}
+
+// nextHearing returns how soon the master must be asked: when the outage begins, at its deadline, and then regularly.
+func (o *outage) nextHearing(unserved time.Duration) time.Duration {
+	switch {
+	case o.master.asked.IsZero():
+		return 0
+	case o.Due:
+		return time.Until(o.master.asked.Add(o.master.report.patience()))
+	}
+	return max(time.Until(o.deadline(unserved)), time.Until(o.master.seen.Add(o.master.report.patience())))
+}
+
+// hear records the master's answer, which is zero if it gave none. A master that does not answer is no obstacle, unless
+// its last word was that it hears the process.
+func (o *outage) hear(asked time.Time, last report, unserved time.Duration) {
+	o.master.asked = asked
+	if !last.at.IsZero() {
+		changed := !last.at.Equal(o.master.report.at)
+		o.Reports = changed && !o.master.report.at.IsZero()
+		if changed {
+			o.master.report, o.master.seen = last, time.Now()
+		}
+	}
+	if o.Reports {
+		o.restart(time.Now(), unserved)
+	}
+}
+
+// askMasters starts to ask about all processes that may time out, if one of them needs it, so that Options.LastReport
+// can share its calls. It returns how soon it must be called again. d.surveying must be held.
+func (d *Detector) askMasters(ctx context.Context, overdue []*process) (next time.Duration) {
+	next, unserved := updateInterval, d.o.Sessions.Unserved()
+	outages, gone := map[znode.Path]*outage{}, []znode.Path(nil)
+	for _, p := range overdue {
+		if gone = append(gone, p.contact.path); p.contact.outage.timeout > 0 && !d.hearing {
+			outages[p.contact.path] = p.contact.outage
+			next = min(next, p.contact.outage.nextHearing(unserved))
+		}
+	}
+	if next > 0 {
+		return next
+	}
+	d.hearing = true
+	supervisor.Go(ctx, func() {
+		d.hearAll(ctx, outages, func(master znode.Path) (name, address string) {
+			if slices.Contains(gone, master) {
+				return "", ""
+			}
+			return d.find(master)
+		})
+	})
+	return updateInterval
+}
+
+// hearAll asks about the owners of some znodes concurrently, and then wakes watchMachines.
+func (d *Detector) hearAll(ctx context.Context, outages map[znode.Path]*outage, find finder) {
+	var asking supervisor.Group
+	asked := time.Now()
+	for path, o := range outages {
+		asking.Go(ctx, func() {
+			report := d.lastReportWithin(ctx, hearingTimeout, path, find)
+			d.surveying.Lock()
+			defer d.surveying.Unlock()
+			o.hear(asked, report, d.o.Sessions.Unserved())
+		})
+	}
+	asking.Wait()
+	d.surveying.Lock()
+	defer d.surveying.Unlock()
+	d.hearing = false
+	signal(d.heard)
+}
+
+// machines holds notes that are named after their sessions. A note outlives its session, to explain the departure.
+const machines notes.Topic[Machine] = "machine"
+
+// Machine tells a paused process from one whose machine is gone. The zero value means that neither is known.
+type Machine struct {
+	// Paused means that the process is overdue, while its machine answers the keeper.
+	Paused bool `json:"paused,omitempty"`
+	// Lost is when the machine last answered, if it now answers no server.
+	Lost time.Time `json:"lost,omitzero"`
+	// Spared says why Options.UnreachableTimeout does not end the session.
+	Spared string `json:"spared,omitempty"`
+}
+
+// Machine returns what the servers know about the machine of a session's owner, or knew when the session ended.
+func (d *Detector) Machine(id znode.SessionID) Machine {
+	m, _ := machines.Get(d.o.Board, id.Hex())
+	return m
+}
+
+func (d *Detector) machines() map[znode.SessionID]Machine {
+	changed := d.o.Board.Changed()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all := map[znode.SessionID]Machine{}
+	for id, p := range d.processes {
+		if p.machineRead != changed {
+			p.machine, p.machineRead = d.Machine(id), changed
+		}
+		if p.machine != (Machine{}) {
+			all[id] = p.machine
+		}
+	}
+	return all
+}
+
+// unreachableOps returns the op, if one is needed, that notes that the machine of p answers no server. d.surveying must
+// be held.
+func (d *Detector) unreachableOps(p *process, spared string) []store.Op {
+	noted := d.Machine(p.id)
+	m := Machine{Lost: noted.Lost, Spared: noted.Spared}
+	if m.Lost.IsZero() {
+		m.Lost = p.contact.answered
+	}
+	if p.contact.outage.timeout > 0 {
+		m.Spared = spared
+	}
+	if m == noted {
+		return nil
+	}
+	event := d.o.Log.Warn().Str("session", p.id.Hex()).Strs("ports", p.names)
+	if m.Spared != "" {
+		event = event.Str("waits_because", m.Spared)
+	}
+	event.Msg("the machine of a server answers no member")
+	return []store.Op{machines.Put(p.id.Hex(), m)}
+}
+
+// answeringOps returns the ops that note which processes are paused, and delete the notes that this server knows to be
+// out of date. A process that has lost its connection is not called paused: the quorum may be keeping it out.
+// Neither is one behind a proxy, which may answer the pulse from this machine.
+func (d *Detector) answeringOps(found findings) (ops []store.Op) {
+	noted := d.Machines()
+	for id, absent := range d.absences() {
+		_, missed := found[id]
+		_, silent, known := d.quiet(id, absent)
+		p, _ := d.process(id)
+		switch m, paused := noted[id], silent && d.beats(id) && !p.proxied(); {
+		case paused && absent.IsZero() && !m.Paused && d.session(id) != nil:
+			ops = append(ops, machines.Put(id.Hex(), Machine{Paused: true}))
+		case m.Paused && known && !paused && !found[id].Unknown, !m.Lost.IsZero() && !missed:
+			if d.session(id) != nil {
+				ops = append(ops, machines.Delete(id.Hex()))
+			}
+		}
+	}
+	return ops
+}
+
+// beats reports whether the pulse of a session's owner is answered.
+func (d *Detector) beats(id znode.SessionID) bool {
+	p, _ := d.process(id)
+	return !p.shared && p.pulse.beats()
 }
