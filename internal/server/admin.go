@@ -3,22 +3,25 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/http/pprof"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
+	"github.com/hquorum/hquorum/internal/server/local"
 	"github.com/hquorum/hquorum/internal/web"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
@@ -50,7 +53,10 @@ func adminRoutes(server http.Handler, metrics prometheus.Gatherer) http.Handler 
 // adminPort serves --admin-listen and the socket for local commands for the whole life of the process. Its handler
 // can be swapped, so no request is lost when the server finishes starting.
 type adminPort struct {
-	ended chan error // receives the reason why the first listener stopped
+	config  config.Options
+	log     zerolog.Logger
+	ended   chan error                  // receives the reason why the first listener stopped
+	address atomic.Pointer[net.TCPAddr] // of --admin-listen; nil while that port is not open
 
 	changing sync.RWMutex // write-locked between pause and resume
 	handler  http.Handler
@@ -60,8 +66,8 @@ type adminPort struct {
 	closed  bool
 }
 
-func newAdminPort(first http.Handler) *adminPort {
-	return &adminPort{ended: make(chan error, 1), handler: first}
+func newAdminPort(o config.Options, first http.Handler, log zerolog.Logger) *adminPort {
+	return &adminPort{config: o, log: log, ended: make(chan error, 1), handler: first}
 }
 
 // serve runs server, whose handler must call p, until close is called.
@@ -123,53 +129,63 @@ func (p *adminPort) close() {
 	p.end(nil)
 }
 
-// openAdmin serves --admin-listen: at once, or as soon as another program has released that port.
-func (p *process) openAdmin(ctx context.Context) {
+// open serves --admin-listen on l. If l is nil because another program has that port, open keeps trying in the
+// background until the port is free or closers are closed.
+func (p *adminPort) open(ctx context.Context, l net.Listener, closers *closers) {
 	take := func(l net.Listener) {
-		hosts := AdminHosts(p.Config.AdminHosts, p.Config.AdminAddress(), l)
-		var handler http.Handler = p.admin
-		if p.Config.AdminShowProtected {
+		hosts := AdminHosts(p.config.AdminHosts, p.config.AdminAddress(), l)
+		var handler http.Handler = p
+		if p.config.AdminShowProtected {
 			handler = web.Trusted(handler)
 		}
-		p.admin.serve(web.NewHTTPServer(ctx, handler, l, hosts), l)
-		p.adminAt.Store(l.Addr().(*net.TCPAddr))
+		p.serve(web.NewHTTPServer(ctx, handler, l, hosts), l)
+		p.address.Store(l.Addr().(*net.TCPAddr))
 	}
-	if p.ports.admin != nil {
-		take(p.ports.admin)
+	if l != nil {
+		take(l)
 	}
-	if p.adminProblem() == "" {
+	if p.problem() == "" {
 		return
 	}
-	p.Log.Error().Msg(p.adminProblem() +
+	p.log.Error().Msg(p.problem() +
 		": starting without the dashboard, metrics and health checks, until it is free")
 	waits, cancel := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
-	p.whenClosed(func() { cancel(); waiting.Wait() })
+	closers.add(func() { cancel(); waiting.Wait() })
 	waiting.Go(func() {
 		for timeouts.Sleep(waits, time.Second) == nil {
-			if l, err := net.Listen("tcp", p.Config.AdminAddress()); err == nil {
+			if l, err := net.Listen("tcp", p.config.AdminAddress()); err == nil {
 				take(l)
-				p.logAdmin()
+				p.logAddress()
 				return
 			}
 		}
 	})
 }
 
-// adminProblem says why the admin port is not open although it should be, or returns "".
-func (p *process) adminProblem() string {
-	if p.Config.AdminListen == "" || p.adminAt.Load() != nil {
+// problem returns why the admin port is not open although it should be, or "".
+func (p *adminPort) problem() string {
+	if p.config.AdminListen == "" || p.address.Load() != nil {
 		return ""
 	}
-	return portCause(inUseError("--admin-listen " + p.Config.AdminAddress()))
+	return portCause(inUseError("--admin-listen " + p.config.AdminAddress()))
 }
 
-func (p *process) logAdmin() {
-	if p.Config.AdminListen == "" {
-		p.Log.Info().Msg("the dashboard and metrics are off: enable them with --admin-listen 127.0.0.1:8080")
-	} else if at := p.adminAt.Load(); at != nil {
-		p.Log.Info().Stringer("address", at).Str("dashboard", p.adminURL()).Msg("serving admin HTTP")
+func (p *adminPort) logAddress() {
+	if p.config.AdminListen == "" {
+		p.log.Info().Msg("the dashboard and metrics are off: enable them with --admin-listen 127.0.0.1:8080")
+	} else if at := p.address.Load(); at != nil {
+		p.log.Info().Stringer("address", at).Str("dashboard", p.url()).Msg("serving admin HTTP")
 	}
+}
+
+// url returns the URL at which this machine reaches the admin port, or "" if there is none.
+func (p *adminPort) url() string {
+	at := p.address.Load()
+	if at == nil {
+		return ""
+	}
+	return "http://" + local.Reachable(at.AddrPort())
 }
 
 // began is the start time of this process.
@@ -193,7 +209,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *m
 		Began:   began,
 		Log:     p.Log,
 	})
-	p.whenClosed(site.Close)
+	p.closers.add(site.Close)
 	b := p.server.Backend
 	addAdmin(site.Present, web.ByAudience(seen, func(view *monitor.Monitor, trusted bool) http.Handler {
 		words := p.server.Words()
@@ -206,18 +222,10 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *m
 		return adminRoutes(admin.Handler(words), prometheus.Gatherers{metrics, observed})
 	}), p.Config.Pprof)
 	p.admin.resume(site)
-	p.logAdmin()
+	p.admin.logAddress()
 	group.Go(func() error {
 		_ = seen.Run(ctx) // it returns only ctx's error
 		return nil
 	})
 	group.Go(func() error { return <-p.admin.ended })
-}
-
-// missingPort returns why the server could not open its client ports, or nil.
-func (p *process) missingPort() error {
-	if err := p.portProblem.Load(); err != nil {
-		return fmt.Errorf("no client port: %w", *err)
-	}
-	return nil
 }

@@ -50,9 +50,9 @@ func TestHealthTellsTrouble(t *testing.T) {
 }
 
 func TestHealthTellsOfAMissingPort(t *testing.T) {
-	store, p := memstore.New(), &process{}
+	store, p := memstore.New(), &ports{}
 	defer store.Close()
-	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), PortProblem: p.missingPort}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), PortProblem: p.missing}, store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,10 +68,10 @@ func TestHealthTellsOfAMissingPort(t *testing.T) {
 			t.Errorf("%s: got %d %q; want %d and %q", path, w.Code, w.Body, code, want)
 		}
 	}
-	p.portProblem.Store(new(errors.New("--listen :2181 is in use")))
+	p.problem.Store(new(errors.New("--listen :2181 is in use")))
 	expect("/readyz", http.StatusServiceUnavailable, "not serving: no client port: --listen :2181 is in use")
 	expect("/healthz", http.StatusOK, "no client port")
 	expect("/metrics", http.StatusOK, "hquorum_serving 0")
-	p.portProblem.Store(nil)
+	p.problem.Store(nil)
 	expect("/readyz", http.StatusOK, "ok")
 }

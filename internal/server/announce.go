@@ -48,32 +48,23 @@ func (p *process) announceWaiting(ctx context.Context) {
 		_ = server.Close() // nothing depends on it
 		serving.Wait()
 	}
-	p.whenClosed(p.endWaiting)
+	p.closers.add(p.endWaiting)
 }
 
 func (p *process) about() local.About {
-	about := local.About{Admin: p.adminURL(), Quorum: quorumName(p.Config)}
+	about := local.About{Admin: p.admin.url(), Quorum: quorumName(p.Config)}
 	about.DataDir, _ = filepath.Abs(p.Config.DataDir) // without it, commands need --data-dir
 	return about
 }
 
 func (p *process) aboutWaiting() local.About {
 	about, now := p.about(), migrate.StageOf(migrate.StageFacts{})
-	about.Displaced = p.missingPort() != nil
+	about.Displaced = p.ports.missing() != nil
 	if p.loaded.Load() {
 		now, about.Displaced = p.progress.stage(p.progress.members()), p.server.Source() == nil
 	}
 	about.Serves, about.Next = now.Serves, now.Next
 	return about
-}
-
-// adminURL returns the URL at which this machine reaches the admin port, or "" if there is none.
-func (p *process) adminURL() string {
-	at := p.adminAt.Load()
-	if at == nil {
-		return ""
-	}
-	return "http://" + local.Reachable(at.AddrPort())
 }
 
 // quorumName returns a string that is the same on all servers of a quorum, or "" for a single server.

@@ -20,6 +20,7 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/member"
@@ -71,18 +72,18 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 }
 
 // name returns this server's display name.
-func (p *process) name() string { return cmp.Or(p.server.Backend.Name(), p.configuredName()) }
+func (p *process) name() string { return cmp.Or(p.server.Backend.Name(), configuredName(p.Config)) }
 
 // configuredName returns the name of a server that is not a member of etcd.
-func (p *process) configuredName() string {
-	if name := p.Config.GivenName(); name != "" {
+func configuredName(o config.Options) string {
+	if name := o.GivenName(); name != "" {
 		return name
 	}
 	host, _ := os.Hostname() // on failure the name is just the port
-	if p.Config.Embedded() {
+	if o.Embedded() {
 		return host
 	}
-	listen, port, _ := net.SplitHostPort(append(p.Config.Listen, p.Config.TLS.Listen...)[0])
+	listen, port, _ := net.SplitHostPort(append(o.Listen, o.TLS.Listen...)[0])
 	if listen != "" && !net.ParseIP(listen).IsUnspecified() {
 		host = listen
 	}
@@ -143,20 +144,20 @@ func (p *process) reporter() func() membership.Member {
 			m.Problem = "is slow: " + aside.Error()
 		}
 		storage, standby := p.server.Words().StorageProblem(), p.server.Source() != nil
-		if err := cmp.Or(storage, p.disputeProblem()); err != nil {
+		if err := cmp.Or(storage, disputeProblem(p.server)); err != nil {
 			m.StorageProblem = err.Error()
 		}
 		if err := p.server.HistoryProblem(); err != nil {
 			m.HistoryProblem = "the history cannot be written: " + err.Error()
 		}
-		if err := p.portProblem.Load(); err != nil && !standby {
+		if err := p.ports.problem.Load(); err != nil && !standby {
 			c, m.PortProblem = c|membership.NoPort, portCause(*err)
 		}
 		if ready, verdict := p.server.Words().Health(); !ready {
 			explained := storage != nil || c.Has(membership.NoPort) && p.server.Current() == nil
 			c, m.Unready = c|membership.Unready|membership.Unexplained.If(!explained)|membership.Standby.If(standby), verdict
 		}
-		m.AdminProblem, m.RestoredProblem = p.adminProblem(), p.leftover
+		m.AdminProblem, m.RestoredProblem = p.admin.problem(), p.continuity.restoredProblem
 		for _, d := range p.server.Backend.Disks() {
 			if m.FlushMs = max(m.FlushMs, milliseconds(d.Flush)); d.Problem != nil {
 				m.DiskProblem = strings.TrimPrefix(m.DiskProblem+", and "+d.Problem.Error(), ", and ")

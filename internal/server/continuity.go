@@ -5,10 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/disk"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/etcd/external"
 	"github.com/hquorum/hquorum/internal/instance"
 	"github.com/hquorum/hquorum/internal/storage/fault"
@@ -21,8 +29,20 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// continuity is what a starting server knows about the past of its external etcd.
+// continuity detects that an external etcd was restored or rebuilt since the server last ran, and keeps track of
+// --restored with either kind of etcd. Its fields do not change after the start.
 type continuity struct {
+	config   config.Options
+	log      zerolog.Logger
+	joining  bool // the server starts as a copy of a ZooKeeper
+	starting *starting
+
+	restoredIsLeftover bool   // set by check; see rollback.Decision.Leftover
+	restoredProblem    string // set by rememberRestored; why --restored should be removed, or ""
+}
+
+// startFacts is what a starting server knows about the past of its external etcd.
+type startFacts struct {
 	rollback.Facts
 	seen    lastSeen
 	dispute rollback.Dispute // the note that this server has left
@@ -30,134 +50,134 @@ type continuity struct {
 	zetcd   bool // zetcd's znodes are why a tree is Required
 }
 
-// checkContinuity carries out what rollback.Decide says about an external etcd. Zxids must continue above floor.
-func (p *process) checkContinuity(ctx context.Context, s *instance.Instance) (floor znode.Zxid, err error) {
-	c, err := p.gather(ctx, s)
+// check carries out what rollback.Decide says about an external etcd. Zxids must continue above floor.
+func (c *continuity) check(ctx context.Context, s *instance.Instance, hasRelay bool) (floor znode.Zxid, err error) {
+	f, err := c.gather(ctx, s, hasRelay)
 	if err != nil {
 		return 0, err
 	}
-	d := rollback.Decide(c.Facts)
-	p.needless = d.Leftover
+	d := rollback.Decide(f.Facts)
+	c.restoredIsLeftover = d.Leftover
 	switch d.Step {
 	case rollback.Refuse:
-		err = p.refuseEtcd(c)
+		err = c.refuseEtcd(f)
 	case rollback.Post:
-		err = p.leaveToOperator(ctx, s, c)
+		err = c.leaveToOperator(ctx, s, f)
 	case rollback.Note:
-		floor, err = c.seen.Zxid, c.Claim.Note(ctx)
+		floor, err = f.seen.Zxid, f.Claim.Note(ctx)
 	case rollback.Report:
-		floor, err = c.seen.Zxid, p.report(ctx, c.Claim, "etcd lacks writes that this server has seen")
-		if c.seen.Disputed = errors.Is(err, rollback.ErrDisputed); c.seen.Disputed {
-			_ = p.writeSeen(c.seen) // the note in etcd says the same
-			err = p.leaveToOperator(ctx, s, c)
+		floor, err = f.seen.Zxid, c.report(ctx, f.Claim, "etcd lacks writes that this server has seen")
+		if f.seen.Disputed = errors.Is(err, rollback.ErrDisputed); f.seen.Disputed {
+			_ = c.writeSeen(f.seen) // the note in etcd says the same
+			err = c.leaveToOperator(ctx, s, f)
 		}
 	}
-	if note := c.dispute.Put(); err == nil && d.Accept { // a server with a new data directory has only its dispute
+	if note := f.dispute.Put(); err == nil && d.Accept { // a server with a new data directory has only its dispute
 		once := store.Txn{Compares: []store.Compare{{Key: note.Key}}, Ops: []store.Op{note}}
 		_, err = replica.CommitOnce(ctx, s.Store, once)
 	}
-	if err == nil && c.Posted {
-		err = setDispute(ctx, s, rollback.Disputes.Delete(p.configuredName()))
+	if err == nil && f.Posted {
+		err = setDispute(ctx, s, rollback.Disputes.Delete(configuredName(c.config)))
 	}
 	if err == nil && d.Assume {
-		err = p.assumeLoss(ctx, s, c)
+		err = c.assumeLoss(ctx, s, f)
 	} else if err == nil && d.Leftover {
-		p.Log.Warn().Msg("--restored ends no session, because the last start had it, too, and etcd has all that " +
+		c.log.Warn().Msg("--restored ends no session, because the last start had it, too, and etcd has all that " +
 			"this server has seen. It cannot tell whether writes were lost that it has missed: if etcd was " +
-			"restored again, start a server that ran until then, or stop all servers and remove " + p.restoredFile())
+			"restored again, start a server that ran until then, or stop all servers and remove " + c.restoredFile())
 	}
 	return floor, err
 }
 
 // gather reads the facts. It writes nothing.
-func (p *process) gather(ctx context.Context, s *instance.Instance) (c continuity, err error) {
-	c.seen = p.readSeen()
-	if c.Facts, err = rollback.Check(ctx, s.Store, c.seen.Mark); err != nil && !errors.Is(err, zkserver.ErrDamaged) {
-		return c, err // after damage, loading looks for an intact copy, and says what to do
+func (c *continuity) gather(ctx context.Context, s *instance.Instance, hasRelay bool) (f startFacts, err error) {
+	f.seen = c.readSeen()
+	if f.Facts, err = rollback.Check(ctx, s.Store, f.seen.Mark); err != nil && !errors.Is(err, zkserver.ErrDamaged) {
+		return f, err // after damage, loading looks for an intact copy, and says what to do
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
-	note, err := s.Store.Get(ctx, rollback.Disputes.Delete(p.configuredName()).Key)
+	note, err := s.Store.Get(ctx, rollback.Disputes.Delete(configuredName(c.config)).Key)
 	if err != nil {
-		return c, err
+		return f, err
 	}
-	_ = json.Unmarshal(note.Value, &c.dispute) // an unreadable note counts as none
-	meta, err := s.Backend.Client.Get(ctx, p.Config.External.Prefix+record.MetaKey)
+	_ = json.Unmarshal(note.Value, &f.dispute) // an unreadable note counts as none
+	meta, err := s.Backend.Client.Get(ctx, c.config.External.Prefix+record.MetaKey)
 	if err != nil {
-		return c, etcd.Classify(err, store.ErrUnavailable)
+		return f, etcd.Classify(err, store.ErrUnavailable)
 	}
-	c.hasTree = len(meta.Kvs) > 0
+	f.hasTree = len(meta.Kvs) > 0
 	// Every release writes the meta key once when it founds an empty tree, and at least twice when it restores one.
-	c.Imported = p.Join != nil || c.hasTree && meta.Kvs[0].Version > 1
-	c.Remembers, c.Elsewhere = c.seen.Zxid != 0, c.seen.elsewhere(p.Config.External.Endpoints)
-	c.Disputed, c.Posted = c.seen.Disputed, c.dispute.After != 0
-	c.Restored, c.Again = p.Config.Restored, p.restoredAgain()
-	if c.Remembers {
-		return c, nil
+	f.Imported = c.joining || f.hasTree && meta.Kvs[0].Version > 1
+	f.Remembers, f.Elsewhere = f.seen.Zxid != 0, f.seen.elsewhere(c.config.External.Endpoints)
+	f.Disputed, f.Posted = f.seen.Disputed, f.dispute.After != 0
+	f.Restored, f.Again = c.config.Restored, c.restoredAgain()
+	if f.Remembers {
+		return f, nil
 	}
-	unserved := !c.hasTree
-	if p.ports.relay != nil { // every server with a relay stores this key, and no job does
+	unserved := !f.hasTree
+	if hasRelay { // every server with a relay stores this key, and no job does
 		if unserved, err = replica.Holds(ctx, s.Store, store.Compare{Key: record.RelayKey}); err != nil {
-			return c, err
+			return f, err
 		}
 	}
-	if unserved && !p.Config.MayStartEmpty() {
-		if c.zetcd, err = external.HasZetcd(ctx, s.Backend.Client); err != nil {
-			return c, etcd.Classify(err, store.ErrUnavailable)
+	if unserved && !c.config.MayStartEmpty() {
+		if f.zetcd, err = external.HasZetcd(ctx, s.Backend.Client); err != nil {
+			return f, etcd.Classify(err, store.ErrUnavailable)
 		}
 	}
-	c.Required = unserved && (p.Config.RequireData || c.zetcd)
-	return c, nil
+	f.Required = unserved && (c.config.RequireData || f.zetcd)
+	return f, nil
 }
 
 // refuseEtcd says why the server does not start on a prefix without its tree.
-func (p *process) refuseEtcd(c continuity) error {
-	if c.zetcd {
-		own := fault.LostServer{Endpoints: p.Config.External.Endpoints, Prefix: p.Config.External.Prefix}
+func (c *continuity) refuseEtcd(f startFacts) error {
+	if f.zetcd {
+		own := fault.LostServer{Endpoints: c.config.External.Endpoints, Prefix: c.config.External.Prefix}
 		return fmt.Errorf("this etcd has zetcd's znodes, and HBase would not find them in an empty tree: to take "+
 			"them over, stop HBase, run `hquorum snapshot save --zk ZETCD:2181 tree.snap` while zetcd runs, stop "+
 			"zetcd, and %s; to start an empty quorum beside zetcd, start once with --require-data=false",
 			fault.RestoreSteps(own, "tree.snap"))
 	}
 	found, why, accept := "there is no data", "--require-data is set", "start once without that option"
-	if c.hasTree {
+	if f.hasTree {
 		found = "another program has founded a new tree"
 	}
-	if c.Remembers {
+	if f.Remembers {
 		why = "this server had a tree before"
-		accept = "remove " + p.seenFile() + ", or give another quorum's server another --data-dir"
+		accept = "remove " + c.seenFile() + ", or give another quorum's server another --data-dir"
 	}
 	return fmt.Errorf("%s in %s, but %s: if etcd has lost the tree, %s; to continue with what is there, %s",
-		found, p.Config.Location(), why, rescueAdvice(p.Config), accept)
+		found, c.config.Location(), why, rescueAdvice(c.config), accept)
 }
 
 // leaveToOperator tells the other servers of a dispute, and returns the operator's choices.
-func (p *process) leaveToOperator(ctx context.Context, s *instance.Instance, c continuity) error {
-	dispute := rollback.Dispute{Loss: c.Claim.Loss}
-	if err := setDispute(ctx, s, rollback.Disputes.Put(p.configuredName(), dispute)); err != nil {
+func (c *continuity) leaveToOperator(ctx context.Context, s *instance.Instance, f startFacts) error {
+	dispute := rollback.Dispute{Loss: f.Claim.Loss}
+	if err := setDispute(ctx, s, rollback.Disputes.Put(configuredName(c.config), dispute)); err != nil {
 		return err
 	}
 	var why error = dispute
-	if c.Elsewhere {
-		why = fmt.Errorf("this server has seen writes that etcd lacks, at %s", strings.Join(c.seen.Endpoints, ","))
+	if f.Elsewhere {
+		why = fmt.Errorf("this server has seen writes that etcd lacks, at %s", strings.Join(f.seen.Endpoints, ","))
 	}
 	return fmt.Errorf("%w: if it has used a copy of etcd, as in a rehearsal, remove %s; if this etcd was restored "+
-		"from a backup, start once with --restored, which ends all older sessions", why, p.seenFile())
+		"from a backup, start once with --restored, which ends all older sessions", why, c.seenFile())
 }
 
 // assumeLoss ends all sessions, unless other servers serve: they have had --restored, too, or it is left over.
-func (p *process) assumeLoss(ctx context.Context, s *instance.Instance, c continuity) error {
+func (c *continuity) assumeLoss(ctx context.Context, s *instance.Instance, f startFacts) error {
 	claim, err := rollback.Assume(ctx, s.Store)
 	if err == nil && claim != nil {
 		why := "--restored says that etcd was restored"
-		if !c.Remembers {
+		if !f.Remembers {
 			why += ", and without an earlier start in its --data-dir, this server cannot tell if that is a leftover"
 		}
-		err = p.report(ctx, claim, why)
+		err = c.report(ctx, claim, why)
 	}
 	switch {
 	case errors.Is(err, rollback.ErrDisputed):
-		p.Log.Warn().Msg("other servers already serve this etcd, so --restored ends no further sessions")
+		c.log.Warn().Msg("other servers already serve this etcd, so --restored ends no further sessions")
 	case !errors.Is(err, zkserver.ErrDamaged): // loading says what to do about damage
 		return err
 	}
@@ -165,11 +185,11 @@ func (p *process) assumeLoss(ctx context.Context, s *instance.Instance, c contin
 }
 
 // report calls claim.Report, and says meanwhile why the start takes longer.
-func (p *process) report(ctx context.Context, claim *rollback.Claim, why string) error {
+func (c *continuity) report(ctx context.Context, claim *rollback.Claim, why string) error {
 	why += ": finding out whether other servers serve it"
-	p.Log.Warn().Msg(why)
-	p.starting.setReason(why)
-	return claim.Report(ctx, timeouts.ForTick(p.Config.TickTime))
+	c.log.Warn().Msg(why)
+	c.starting.setReason(why)
+	return claim.Report(ctx, timeouts.ForTick(c.config.TickTime))
 }
 
 // setDispute writes or removes this server's note for the servers that serve.
@@ -181,21 +201,112 @@ func setDispute(ctx context.Context, s *instance.Instance, op store.Op) error {
 }
 
 // watchForDispute leaves the note if a dispute arises while the server runs. It returns then, or when ctx ends.
-func (p *process) watchForDispute(ctx context.Context) {
-	for !p.Config.Embedded() && timeouts.Sleep(ctx, time.Second) == nil {
-		d, disputed := errors.AsType[rollback.Dispute](p.server.Lost())
-		if disputed && setDispute(ctx, p.server, rollback.Disputes.Put(p.configuredName(), d)) == nil {
+func (c *continuity) watchForDispute(ctx context.Context, s *instance.Instance) {
+	for !c.config.Embedded() && timeouts.Sleep(ctx, time.Second) == nil {
+		d, disputed := errors.AsType[rollback.Dispute](s.Lost())
+		if disputed && setDispute(ctx, s, rollback.Disputes.Put(configuredName(c.config), d)) == nil {
 			return
 		}
 	}
 }
 
 // disputeProblem describes the other servers' open disputes, or returns nil.
-func (p *process) disputeProblem() error {
-	names := p.server.Disputants()
+func disputeProblem(s *instance.Instance) error {
+	names := s.Disputants()
 	if len(names) == 0 {
 		return nil
 	}
 	return fmt.Errorf("a lock may have two holders, because etcd lacks writes that were seen by %s; %s",
 		strings.Join(names, " and "), fault.DecideAdvice(names[0]))
+}
+
+// lastSeen is the content of the file SEEN, in which a server on an external etcd remembers the last state of the
+// tree, so that it recognises a restored or emptied etcd at its next start.
+type lastSeen struct {
+	Prefix string `json:"prefix"`
+	// Endpoints is where the server has seen that state. Releases before 1.8.0 leave it out.
+	Endpoints []string `json:"endpoints,omitempty"`
+	rollback.Mark
+	// Disputed means that other servers have served without that state.
+	Disputed bool `json:"disputed,omitempty"`
+}
+
+// elsewhere reports whether the state was seen at none of these endpoints, and so perhaps in another etcd.
+func (s lastSeen) elsewhere(endpoints []string) bool {
+	return s.Endpoints != nil && !slices.ContainsFunc(endpoints, func(e string) bool {
+		return slices.Contains(s.Endpoints, e)
+	})
+}
+
+func seenFile(dir string) string { return filepath.Join(dir, "SEEN") }
+
+// readSeen returns the zero value if there is no file that can be read.
+func readSeen(dir string) (seen lastSeen) {
+	text, _ := os.ReadFile(seenFile(dir))
+	if err := json.Unmarshal(text, &seen); err != nil {
+		return lastSeen{}
+	}
+	return seen
+}
+
+func (c *continuity) seenFile() string { return seenFile(c.config.DataDir) }
+
+// readSeen returns the zero value if the server remembers nothing about its prefix.
+func (c *continuity) readSeen() lastSeen {
+	if seen := readSeen(c.config.DataDir); seen.Prefix == c.config.External.Prefix {
+		return seen
+	}
+	return lastSeen{}
+}
+
+func (c *continuity) writeSeen(seen lastSeen) error {
+	text, _ := json.Marshal(seen) // plain data
+	return overwrite(c.seenFile(), text)
+}
+
+// keepSeen updates the file every second. It ignores errors, because a stale file only weakens the check.
+func (c *continuity) keepSeen(ctx context.Context, s *instance.Instance) {
+	if c.config.Embedded() {
+		return
+	}
+	at, written := c.config.External, znode.Zxid(-1)
+	eachSecond(ctx, func() {
+		now := time.Now().Truncate(time.Second).Add(time.Second) // without a fraction, the file keeps its length
+		mark := rollback.MarkOf(s.Replica(), now)
+		seen := lastSeen{Prefix: at.Prefix, Endpoints: at.Endpoints, Mark: mark}
+		if seen.Zxid == written {
+			return
+		}
+		if err := c.writeSeen(seen); err == nil {
+			written = seen.Zxid
+		}
+	})
+}
+
+// restoredFile returns the path of a marker file, which exists if the server's last start had --restored.
+func (c *continuity) restoredFile() string { return filepath.Join(c.config.DataDir, "RESTORED") }
+
+// restoredAgain reports whether both this start and the last one have --restored.
+func (c *continuity) restoredAgain() bool {
+	_, err := os.Stat(c.restoredFile())
+	return c.config.Restored && err == nil
+}
+
+// rememberRestored updates the marker, and sets c.restoredProblem. Call it once the option has had its effect.
+func (c *continuity) rememberRestored() {
+	switch name := c.restoredFile(); {
+	case !c.config.Restored:
+		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			c.log.Warn().Err(err).Msg("the next start with --restored may take that option for a leftover")
+		}
+	case !c.restoredAgain():
+		if err := disk.Replace(name, []byte("The last start had --restored.\n")); err != nil {
+			c.restoredProblem = "the server cannot remember its start with --restored: " + err.Error()
+		}
+	case c.restoredIsLeftover || c.config.Embedded():
+		c.restoredProblem = "the last two starts both had --restored"
+	}
+	if c.restoredProblem != "" {
+		c.log.Warn().Msg(c.restoredProblem + "; remove that option")
+	}
 }

@@ -28,7 +28,7 @@ func (p *process) lockExternalDir() error {
 	if err != nil {
 		return err
 	}
-	p.whenClosed(func() { p.failed = errors.Join(p.failed, release()) })
+	p.closers.addChecked(release)
 	return nil
 }
 

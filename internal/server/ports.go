@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +31,8 @@ type ports struct {
 	relay   *zkserver.Relay // nil if no other server forwards writes
 	// questions separates the census requests on the relay's port. It is set once the backend is open.
 	questions *transport.Port
+	// problem is why the last attempt to open the client ports failed, or nil. Any goroutine may read it.
+	problem atomic.Pointer[error]
 }
 
 // openPorts opens all ports. It opens the client ports only if clients is true.
@@ -140,20 +143,28 @@ func takeClients(group *errgroup.Group, server *zkserver.Server, o config.Option
 }
 
 // openWhenFree opens the client ports as soon as they are free and it is hquorum's turn. It returns nil if ctx ends.
-func (p *process) openWhenFree(ctx context.Context, report func(error)) []net.Listener {
+func (p *ports) openWhenFree(ctx context.Context, o config.Options, move *progress, report func(error)) []net.Listener {
 	var reported time.Time
-	for p.progress.awaitTurn(ctx); ctx.Err() == nil; p.progress.awaitTurn(ctx) {
-		listeners, err := listenAll(p.Config)
+	for move.awaitTurn(ctx); ctx.Err() == nil; move.awaitTurn(ctx) {
+		listeners, err := listenAll(o)
 		if err == nil {
-			p.portProblem.Store(nil)
+			p.problem.Store(nil)
 			return listeners
 		}
-		p.portProblem.Store(&err)
+		p.problem.Store(&err)
 		if time.Since(reported) > 5*time.Second {
 			report(err)
 			reported = time.Now()
 		}
 		_ = timeouts.Sleep(ctx, 20*time.Millisecond) // the loop ends with ctx
+	}
+	return nil
+}
+
+// missing returns why the server could not open its client ports, or nil.
+func (p *ports) missing() error {
+	if err := p.problem.Load(); err != nil {
+		return fmt.Errorf("no client port: %w", *err)
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/config"
 )
@@ -72,7 +74,7 @@ func TestStarting(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := newStarting(config.Options{}, &credentials{}, nil)
-	port := newAdminPort(s)
+	port := newAdminPort(config.Options{}, s, zerolog.Nop())
 	port.serve(&http.Server{Handler: port}, l)
 	defer port.close()
 	early, err := net.Dial("tcp", l.Addr().String())

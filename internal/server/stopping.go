@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -25,4 +26,24 @@ func endWithin(ctx context.Context, limit time.Duration, run func() error) error
 		return errors.Join(context.Cause(ctx), fmt.Errorf("the server has not stopped within %v, so it exits "+
 			"without closing its files; no acknowledged write is lost. Check the disk", limit))
 	}
+}
+
+// closers closes what the steps of the start have opened. Only the goroutine that runs those steps may use it.
+type closers struct {
+	funcs []func() // in the order of opening
+	err   error    // from the functions of addChecked
+}
+
+// add registers a function for close to call.
+func (c *closers) add(f func()) { c.funcs = append(c.funcs, f) }
+
+// addChecked is like add for a function whose error close should return.
+func (c *closers) addChecked(f func() error) { c.add(func() { c.err = errors.Join(c.err, f()) }) }
+
+// close calls the registered functions in reverse order.
+func (c *closers) close() error {
+	for _, f := range slices.Backward(c.funcs) {
+		f()
+	}
+	return c.err
 }
