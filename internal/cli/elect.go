@@ -6,12 +6,19 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/cli/child"
 	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/liveness"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Vacant is the exit code of elect status if there is no active master.
@@ -92,4 +99,213 @@ func showCandidates(p *page, m *api.Masters) {
 			p.note("Last change of master: %s.", takeover(latest))
 		}
 	}
+}
+
+// campaign holds the flags of elect campaign.
+type campaign struct {
+	server     serverFlag
+	infoPort   int32
+	stopWithin time.Duration
+	wait       bool // wait for the session of an earlier process at the same address to end
+}
+
+func campaignCommand(e environment) *cobra.Command {
+	var c campaign
+	cmd := &cobra.Command{
+		Use: "campaign --server host,port[,startcode] [flags] [-- COMMAND ARG...]", Short: "Become the active master, and run a command while you are",
+		Long: `Makes this process a candidate for the active master, as a Java master is. It waits as a backup
+master, and prints a line when it becomes the active master and when its term ends. Without a
+COMMAND it stays the active master until you stop it.
+
+Give a job a parent znode of its own: --cluster /my-job. Without --cluster, the candidate uses
+/hbase, but stays out of an HBase of Java servers: it fails if one has run there, or starts later.
+To compete with HBase's masters, pass --cluster /hbase. New znodes get the ACL of their parent.
+
+With a COMMAND: hquorum runs it only while this candidate is the active master, with
+HQUORUM_EPOCH, HQUORUM_MASTER and HQUORUM_ZNODE in its environment. When it ends, hquorum resigns.
+stdout is the command's; hquorum's own lines go to stderr.
+
+How the command is stopped:
+  you stop hquorum        SIGTERM, and SIGKILL after --stop-within or at your second signal.
+                          Then hquorum resigns
+  the quorum is silent    SIGTERM, and SIGKILL before others can take over (--stop-within)
+  znode deleted, or       SIGKILL at once, because another master may already be active
+  session expired
+
+To stop hquorum, press Ctrl-C, send SIGTERM or close its terminal (unless it runs under nohup).
+
+With --etcd-endpoints, candidates wait in a queue, and this process is itself a server of the
+quorum. With --zk they compete, as Java masters do.
+
+Copies of a job never depose each other, whatever their names. In a cluster, a candidate with the
+active master's host and port replaces it at once, as HBase's masters do, unless you pass
+--wait-for-predecessor.
+
+Nothing fences the command: after a pause it may still write although another master is active.
+Send HQUORUM_EPOCH, which only grows, with each write and refuse lower ones, or use Go (package
+election).
+
+Exit code: 0 you stopped it, or the command's own; 75 the term ended by itself, run it again; 1 an
+error.`,
+		Example: `  hquorum elect campaign --cluster /my-job --server $(hostname),1 --zk zk1,zk2 -- /opt/job
+  hquorum elect campaign --cluster /my-job --server $(hostname),1 --etcd-endpoints e1:2379,e2:2379
+  hquorum elect campaign --cluster /my-job --server $(hostname),1 -o json | jq -r .event`,
+		Args: childCommand,
+	}
+	flags := cmd.Flags()
+	flags.Var(&c.server, "server", "this candidate's name: the address where others reach it (default start code: now)")
+	flags.Int32Var(&c.infoPort, "info-port", 0, "port of its web UI; 0: none")
+	flags.DurationVar(&c.stopWithin, "stop-within", 0, "how long the command may take to stop (default: a fifth of the session timeout)")
+	flags.BoolVar(&c.wait, "wait-for-predecessor", false,
+		"in a cluster, wait for the session of an active master with the same address to end")
+	return e.sessionCommand(cmd, &options{lasting: true}, c.run)
+}
+
+// run campaigns until one term has ended, or until ctx ends. If the session ends before the candidate is elected, run
+// opens a new one.
+func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
+	j.unblockOutput()
+	me, err := c.server.startedAt(j.env.now())
+	if err != nil {
+		return err
+	}
+	t, err := j.reach(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, t.close()) }()
+	for first := true; ; first = false {
+		elected, err := c.inSession(ctx, j, t, me, first, args)
+		switch {
+		case ctx.Err() != nil && !elected && errors.Is(err, context.Canceled):
+			return nil // the user stopped it while it waited
+		case elected || !errors.Is(err, election.ErrSession):
+			return j.explainHBase(j.explainDenied("campaigning as "+me.String(), err))
+		}
+		j.logf("the session ended while waiting; starting again with a new one")
+	}
+}
+
+// inSession campaigns in one session. elected reports whether the candidate became the active master.
+func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.ServerName, first bool, args []string) (elected bool, err error) {
+	waiting, release := t.whileUsable(ctx) // a term ends by its own deadline
+	defer release()
+	defer func() {
+		if why := context.Cause(waiting); !elected && errors.Is(why, errOut) {
+			err = why
+		}
+	}()
+	session, err := j.openSession(waiting, t, first)
+	if err != nil {
+		return false, err
+	}
+	defer session.Close()
+	stop, err := stopTime(c.stopWithin, session.Timeout())
+	if err != nil {
+		return false, err
+	}
+	parent, err := j.parentToJoin(waiting, session)
+	if err != nil {
+		return false, err
+	}
+	o := election.Options{
+		Client: session, Parent: parent, Server: me, InfoPort: c.infoPort, Prefix: j.etcd.Prefix,
+		Margin: stop, WaitForPredecessor: c.wait,
+	}
+	if t.own != nil {
+		o.Etcd = t.own.Backend.Client
+	} else if first {
+		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; --etcd-endpoints has both")
+	}
+	candidate, err := election.New(o)
+	if err != nil {
+		return false, err
+	}
+	defer candidate.Close()
+	if leader, err := candidate.Leader(waiting); err == nil {
+		name := "a server whose name cannot be read"
+		if leader.Server != (payload.ServerName{}) {
+			name = leader.Server.String()
+		}
+		j.logf("waiting as %s; the active master is %s", me, name)
+	}
+	term, err := candidate.Campaign(waiting)
+	if err != nil {
+		return false, err
+	}
+	return true, serveTerm(ctx, j, candidate, term, stop, electedEvent{
+		Event: "elected", Server: me, Epoch: term.Epoch(), Session: hbasemodel.SessionID(session.ID()),
+		Znode: string(znode.Path(j.cluster).Child("master")), Queued: t.own != nil,
+	}, args)
+}
+
+// electedEvent and lostEvent are printed when a term begins and when it ends.
+type electedEvent struct {
+	Time    time.Time            `json:"time"`
+	Event   string               `json:"event"` // elected
+	Server  payload.ServerName   `json:"server"`
+	Epoch   int64                `json:"epoch"`
+	Session hbasemodel.SessionID `json:"session"`
+	Znode   string               `json:"znode"`
+	Queued  bool                 `json:"queued"` // candidates wait in a queue in etcd
+}
+
+type lostEvent struct {
+	Time        time.Time          `json:"time"`
+	Event       string             `json:"event"` // lost
+	Server      payload.ServerName `json:"server"`
+	Epoch       int64              `json:"epoch"`
+	Reason      string             `json:"reason"`
+	Explanation string             `json:"explanation"`
+	Code        *int               `json:"code,omitempty"` // the command's exit code
+}
+
+// serveTerm acts as the active master until the term, ctx or the child command ends.
+func serveTerm(ctx context.Context, j *job, candidate *election.Election, term *election.Term, stop time.Duration, e electedEvent, args []string) error {
+	e.Time = j.env.now()
+	err := j.printEvent(e, "%s is the active master, epoch %s, session %s", e.Server, zxid(e.Epoch), e.Session)
+	var code *int
+	if err == nil {
+		code, err = j.hold(ctx, child.Lease{
+			Lost: term.Lost(), Grace: stop,
+			Left: func() time.Duration {
+				if !errors.Is(term.Reason(), election.ErrDoubt) {
+					return 0 // another master may already be active
+				}
+				return timeLeft(term.Deadline().Add(stop), stop)
+			},
+		}, args, []string{"HQUORUM_EPOCH=" + strconv.FormatInt(e.Epoch, 10), "HQUORUM_MASTER=" + e.Server.String(), "HQUORUM_ZNODE=" + e.Znode})
+	}
+	var remains error
+	if term.Reason() == nil {
+		candidate.Close() // it resigns, or leaves the znode to the end of the session
+		remains = term.Resign(context.WithoutCancel(ctx))
+	}
+	reason := reasonOf(term.Reason())
+	lost := lostEvent{Time: j.env.now(), Event: "lost", Server: e.Server, Epoch: e.Epoch, Reason: reason, Explanation: term.Reason().Error(), Code: code}
+	if reason == resigned && remains != nil {
+		lost.Explanation += ", but the znode may remain until the session ends: " + remains.Error()
+	}
+	printed := j.printEvent(lost, "%s is no longer the active master: %s", e.Server, lost.Explanation)
+	if errors.Is(term.Reason(), election.ErrHBase) {
+		return term.Reason()
+	}
+	return exitOf(cmp.Or(err, printed), reason == resigned, code)
+}
+
+const resigned = "resigned"
+
+// reasonOf names why a term ended.
+func reasonOf(err error) string {
+	switch {
+	case errors.Is(err, election.ErrResigned):
+		return resigned
+	case errors.Is(err, election.ErrDeposed):
+		return "deposed"
+	case errors.Is(err, election.ErrDoubt):
+		return "in-doubt"
+	case errors.Is(err, election.ErrHBase):
+		return string(liveness.HBaseStarted)
+	}
+	return "session-ended"
 }

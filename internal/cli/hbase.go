@@ -2,17 +2,27 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"net/netip"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/certs"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/krb5"
 	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/probe"
+	"github.com/hquorum/hquorum/internal/web"
 	"github.com/hquorum/hquorum/kerberos"
 )
 
@@ -114,4 +124,79 @@ func (c *HBaseCredentials) Options(log zerolog.Logger) hbaserpc.Options {
 		o.Authentication = hbaserpc.Kerberos
 	}
 	return o
+}
+
+// serverHBaseOptions returns how a server logs in to HBase, and a function that says what is wrong with its credentials
+// now. The settings come only from variables. Trouble with them never keeps the server from starting.
+func serverHBaseOptions(lookup func(string) (string, bool), log zerolog.Logger) (hbaserpc.Options, func() error) {
+	var c HBaseCredentials
+	broken := c.loadKerberos(lookup)
+	if err := c.loadTLS(lookup); err != nil { // trust nobody, rather than fall back to plain text
+		broken, c.tls = err, &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
+	}
+	problem := func() error {
+		if broken != nil || c.own.Keytab == "" {
+			return broken
+		}
+		own, err := kerberos.Open(c.own)
+		if err != nil {
+			return err
+		}
+		return krb5.AccountOf(own.Principal(), c.own.Keytab).Refusal(time.Now())
+	}
+	if err := problem(); err != nil {
+		log.Warn().Err(err).Msg("cannot log in to HBase")
+	}
+	return c.Options(log), problem
+}
+
+// calledBy returns which of HBase's servers a command calls before it answers, or nil if it calls none. This applies
+// only to --zk, because an hquorum server has already called them.
+func calledBy(command string) probe.Wanted {
+	switch command {
+	case "doctor", "status":
+		return func(payload.ServerName, bool) bool { return true }
+	case "masters", "tables", "namespaces", "switches", "replication":
+		return func(_ payload.ServerName, active bool) bool { return active }
+	}
+	return nil
+}
+
+// call calls the wanted HBase servers once, and passes their answers to the lookout.
+func (o *options) call(ctx context.Context, l *monitor.Monitor, wanted probe.Wanted) {
+	if wanted == nil || o.hbase == nil || !o.hbase.checks {
+		return
+	}
+	probe.New(probe.Options{
+		Model: l.Model(), Parent: o.cluster, Named: o.named(), RPC: o.hbase.Options(zerolog.Nop()),
+		Counters: o.hbase.counters, Changed: l.Reevaluate,
+	}).Once(ctx, o.timeout, wanted)
+}
+
+// named returns the parent of the cluster that the user has named, if any.
+func (o *options) named() []string {
+	if o.cluster == "" {
+		return nil
+	}
+	return []string{o.cluster}
+}
+
+// caller returns a function for regions.Options.Call.
+func (o *options) caller(l *monitor.Monitor) func(context.Context, []payload.ServerName) {
+	return func(ctx context.Context, servers []payload.ServerName) {
+		o.call(ctx, l, func(s payload.ServerName, _ bool) bool { return slices.Contains(servers, s) })
+	}
+}
+
+// dashboardChecks returns the settings with which hquorum dashboard calls HBase's servers.
+func dashboardChecks(c *HBaseCredentials, networks []string) (web.Checks, error) {
+	checks := web.Checks{On: c.checks, Counters: c.counters}
+	for _, text := range networks {
+		network, err := netip.ParsePrefix(text)
+		if err != nil {
+			return checks, fmt.Errorf("--hbase-networks %q is not a network, such as 10.2.0.0/16", text)
+		}
+		checks.Networks = append(checks.Networks, network)
+	}
+	return checks, nil
 }

@@ -1,18 +1,25 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/hquorum/hquorum/certs"
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/migrate"
+	"github.com/hquorum/hquorum/internal/server"
+	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/kerberos"
 )
 
 // joining holds the flags that join has in addition to those of serve.
@@ -104,4 +111,102 @@ func (j *joining) copy() (*migrate.Copy, error) {
 		Logs:    j.logs,
 		Replace: j.startOver,
 	}), nil
+}
+
+// ensembleLogin holds the TLS and SASL settings with which the servers of a ZooKeeper ensemble connect to each other.
+type ensembleLogin struct {
+	secrets certs.Client
+	jaas    string
+	section string
+}
+
+func (m *ensembleLogin) register(flags *pflag.FlagSet) {
+	flags.StringVar(&m.secrets.CA, "quorum-cacert", "", "CA certificates of the ensemble's servers, if they use TLS among themselves (sslQuorum)")
+	flags.StringVar(&m.secrets.Cert, "quorum-cert", "", "client certificate for them")
+	flags.StringVar(&m.secrets.Key, "quorum-key", "", "key of --quorum-cert")
+	flags.StringVar(&m.jaas, "quorum-jaas", "", "JAAS file with which the ensemble's servers log in to each other (quorum.auth.enableSasl)")
+	flags.StringVar(&m.section, "quorum-jaas-section", "QuorumLearner", "section of --quorum-jaas (quorum.auth.learner.saslLoginContext)")
+}
+
+func (m *ensembleLogin) dialer() (ensemble.Dialer, error) {
+	var dialer ensemble.Dialer = &net.Dialer{}
+	if m.secrets != (certs.Client{}) {
+		tlsConfig, err := m.secrets.Config()
+		if err != nil {
+			return nil, fmt.Errorf("--quorum-cacert, --quorum-cert, --quorum-key: %w", err)
+		}
+		dialer = &tls.Dialer{Config: tlsConfig}
+	}
+	if m.jaas == "" {
+		return dialer, nil
+	}
+	who, err := config.ReadLogin(m.jaas, m.section)
+	if err != nil {
+		return nil, fmt.Errorf("--quorum-jaas: %w", err)
+	}
+	if who.Keytab == "" {
+		return ensemble.LoginDialer{Dialer: dialer, Begin: who.BeginMember}, nil
+	}
+	tickets, err := kerberos.Open(kerberos.Options{Keytab: who.Keytab, Principal: who.Principal})
+	if err != nil {
+		return nil, fmt.Errorf("--quorum-jaas: %w", err)
+	}
+	// The principals of all servers have the same service name, and differ only in the host.
+	service, _, _ := strings.Cut(who.Principal, "/")
+	return ensemble.LoginDialer{Dialer: dialer, Begin: tickets.For(service)}, nil
+}
+
+func moveCommand() *cobra.Command {
+	var o migrate.CutoverOptions
+	var out output
+	cmd := &cobra.Command{
+		Use:   "move",
+		Short: "Replace the ZooKeeper ensemble with the copy of hquorum join",
+		Long: `Replaces a ZooKeeper ensemble with the copy that hquorum join keeps. It first checks everything,
+tells you which ZooKeeper servers to stop, and waits until they have stopped. Then hquorum takes
+over with all sessions, and lists the clients that are back.
+
+hquorum takes over only if a majority of the servers has stopped and the copy has every change
+that they acknowledged. If it cannot be sure, it tells you what it needs.
+
+--dry-run only checks. You do not have to stop any ZooKeeper for it.
+
+Exit code: 0 hquorum has taken over (with --dry-run: it could); 1 it has not, or you interrupted
+the command: the message says which; 2 it has taken over, but has refused the logins of clients.`,
+		Example: `  hquorum move --data-dir /var/lib/hquorum --dry-run
+  hquorum move --data-dir /var/lib/hquorum
+  hquorum move --data-dir /var/lib/hquorum --stopped zk3
+  hquorum move --data-dir /var/lib/hquorum --logs /var/lib/zookeeper,/mnt/zk2/zookeeper`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, stop := server.NotifyWorking(cmd.Context())
+			defer stop()
+			dir, err := dataDir(cmd)
+			if err != nil {
+				return err
+			}
+			var outcome error
+			err = migrate.RequestMove(ctx, dir, o, func(e *migrate.Event) error {
+				if e.State == migrate.EventProblem { // before the takeover, Move fails too
+					outcome = Warnings
+				}
+				return out.print(cmd.OutOrStdout(), e, func(row func(...any)) {
+					row(e.State, e.Text)
+					for _, more := range []string{e.Remedy, e.Command} {
+						if more != "" {
+							row("", more)
+						}
+					}
+				})
+			})
+			return cmp.Or(err, outcome)
+		},
+	}
+	flags := cmd.Flags()
+	registerDataDir(flags)
+	flags.BoolVar(&o.DryRun, "dry-run", false, "only check, and change nothing")
+	flags.StringSliceVar(&o.Logs, "logs", nil, "data directories of ZooKeepers, each followed by its dataLogDir if it has one; needed from a majority if you cannot stop the leader last")
+	flags.StringSliceVar(&o.Stopped, "stopped", nil, "ZooKeepers, by name or server.N, that you know have stopped but that cannot show it: machine off, pod deleted")
+	out.Register(cmd)
+	return cmd
 }

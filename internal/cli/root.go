@@ -1,10 +1,16 @@
 package cli
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,6 +20,8 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/base/version"
+	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/server"
 )
 
@@ -126,4 +134,71 @@ func addUsageToErrors(cmd *cobra.Command) {
 			}
 		}
 	}
+}
+
+// zoneOf returns the time zone that the variable TZ names. Go by itself silently uses UTC for anything but the name or
+// the file of a zone, such as the POSIX rule JST-9.
+func zoneOf(tz string) (*time.Location, error) {
+	tz = strings.TrimPrefix(strings.Trim(tz, "\"' \t"), ":")
+	if tz == "" || filepath.IsAbs(tz) {
+		return time.Local, nil
+	}
+	zone, err := time.LoadLocation(tz)
+	if err != nil {
+		return nil, fmt.Errorf("TZ=%s does not name a time zone, so all times are in UTC; use a name such as "+
+			"Asia/Tokyo", tz)
+	}
+	return zone, nil
+}
+
+// pseudo matches the commit in a pseudo-version, which go install records for an untagged commit.
+var pseudo = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+
+// build describes this program.
+type build struct {
+	Version string `json:"version"`
+	Commit  string `json:"commit,omitempty"`
+	Go      string `json:"go"`
+	Etcd    string `json:"etcd"`
+}
+
+// describeBuild describes this program. It uses commit if the build information has none.
+func describeBuild(commit string) build {
+	b := build{Version: version.Number, Commit: commit, Go: runtime.Version(), Etcd: "v" + embedded.Version}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return b
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			b.Commit = s.Value
+		}
+	}
+	if m := pseudo.FindStringSubmatch(info.Main.Version); m != nil {
+		b.Commit = cmp.Or(b.Commit, m[1])
+	}
+	return b
+}
+
+// String returns the line that `version` and --version print.
+func (b build) String() string {
+	return strings.TrimSpace(fmt.Sprintf("hquorum %s (%s, etcd %s) %s", b.Version, b.Go, b.Etcd, b.Commit))
+}
+
+func versionCommand(commit string) *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "version",
+		Short: "Print the version",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if asJSON {
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(describeBuild(commit))
+			}
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), describeBuild(commit))
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
 }

@@ -2,14 +2,19 @@ package config
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"path"
+	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -148,3 +153,64 @@ func checkDigest(digest string) error {
 
 // minQuotaBytes is enough for an empty database and a few batches.
 const minQuotaBytes = 16 << 20
+
+// Networks parses --crash-detection-networks.
+func (o *Options) Networks() (networks []netip.Prefix, err error) {
+	for _, text := range o.CrashNetworks {
+		network, err := netip.ParsePrefix(text)
+		if err != nil {
+			return nil, fmt.Errorf("--crash-detection-networks %q is not a network, such as 10.2.0.0/16", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}
+
+// minUnreachableTimeout leaves the members time to try other ways to a machine, and to ask the master twice.
+const minUnreachableTimeout = 5 * time.Second
+
+func (o *Options) checkUnreachableTimeout() error {
+	switch {
+	case o.UnreachableTimeout == 0:
+	case o.UnreachableTimeout < minUnreachableTimeout:
+		return refuseValue(o.flags.Lookup("unreachable-timeout"),
+			fmt.Sprintf("is too short: give at least %v, such as 10s, or 0 to turn it off", minUnreachableTimeout))
+	case !o.CrashDetection || o.KeepDepartures == 0:
+		return errors.New("--unreachable-timeout needs crash detection: " +
+			"remove --crash-detection=false and --keep-departures 0")
+	case runtime.GOOS != "linux":
+		return errors.New("--unreachable-timeout works only on Linux")
+	}
+	return nil
+}
+
+// imageServer matches host:port:port in the lists of servers that ZooKeeper's container images take.
+var imageServer = regexp.MustCompile(`(\[[^]]+]|[\w.-]+):\d+:\d+`)
+
+// CheckImage looks for the variables with which ZooKeeper's images form an ensemble. If this server would run alone
+// instead, it returns an error, or only a warning if the server already has data.
+func (o *Options) CheckImage(getenv func(string) (string, bool)) (warnings []string, err error) {
+	for _, variable := range []string{"ZOO_SERVERS", "ZOOKEEPER_SERVERS"} {
+		value, _ := getenv(variable)
+		var hosts []string
+		for _, match := range imageServer.FindAllStringSubmatch(value, -1) {
+			if net.ParseIP(hostOf(match[1])).IsUnspecified() {
+				match[1] = "NAME-OF-THIS-CONTAINER"
+			}
+			hosts = append(hosts, match[1])
+		}
+		if len(hosts) < 2 || !o.Alone() {
+			continue
+		}
+		problem := fmt.Errorf("%s names %d servers, but hquorum does not use it, "+
+			"so each of them is a separate quorum: "+
+			"set HQUORUM_MEMBERS=%s and HQUORUM_SECRET_FILE=/run/secrets/hquorum on all, and mount the same file "+
+			"from `hquorum secret FILE` there; for a single server, remove %[1]s",
+			variable, len(hosts), strings.Join(hosts, ","))
+		if !(datadir.Dir{Path: o.DataDir}).HasEtcd() {
+			return nil, problem
+		}
+		warnings = append(warnings, problem.Error())
+	}
+	return warnings, nil
+}

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"fmt"
 	"net"
+	"strings"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/spf13/pflag"
 
 	"github.com/hquorum/hquorum/internal/backend"
@@ -320,3 +323,38 @@ func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 // CountersUsage is the help of --hbase-counters.
 const CountersUsage = "read the region servers' /jmx, to find rejected writes, and failing reads sooner; each " +
 	"reading resets HBase's latency histograms"
+
+// Backend returns the options for backend.Open.
+func (o *Options) Backend(log zerolog.Logger) backend.Options {
+	external, member := o.External, o.Member
+	external.MaxBuffer, external.Log = o.MaxBuffer, log
+	member.Name = o.ownName(peers.ThisMachine())
+	return backend.Options{External: external, Embedded: backend.EmbeddedConfig{
+		Dir:         o.DataDir,
+		Prefix:      external.Prefix,
+		Journal:     o.Journal,
+		MaxBuffer:   o.MaxBuffer,
+		Quota:       o.EtcdQuota,
+		RequireData: o.RequireData,
+		Replace:     o.Restored,
+		Log:         log,
+		Member:      member,
+	}}
+}
+
+// Location describes where the data is stored, for use in messages.
+func (o *Options) Location() string {
+	if o.Embedded() {
+		return o.DataDir
+	}
+	return fmt.Sprintf("etcd at %s under %s", strings.Join(o.External.Endpoints, ","), o.External.Prefix)
+}
+
+// CheckDir returns an error if the data directory belongs to a ZooKeeper. Call it before anything else: that
+// ZooKeeper may hold the ports, and an error about them would hide the real mistake.
+func (o *Options) CheckDir() error {
+	if !o.Embedded() {
+		return nil
+	}
+	return backend.CheckDir(o.DataDir)
+}

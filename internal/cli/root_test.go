@@ -4,7 +4,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
+
+// TestMain gives the command's words also to the tests that start a lookout before a command.
+func TestMain(m *testing.M) {
+	textfmt.AdviseFlags()
+	m.Run()
+}
 
 func TestZones(t *testing.T) {
 	july := time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)

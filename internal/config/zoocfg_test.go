@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,5 +27,14 @@ func TestLongerSessionsAreNamed(t *testing.T) {
 		if _, got, _ := strings.Cut(warning, "--max-session-timeout "); got != want {
 			t.Errorf("%s: got the warning %q; want the advice %q", text, warning, want)
 		}
+	}
+}
+
+func TestServersThatBecomeMembersAreNotCalledIgnored(t *testing.T) {
+	const zoo = "clientPort=2181\ninitLimit=5\nserver.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n"
+	_, warnings, err := fill(t, []string{"--secret-file", "secret"}, nil, "", zoo)
+	const want = "ignored: initLimit"
+	if err != nil || !slices.ContainsFunc(warnings, func(w string) bool { return strings.HasSuffix(w, want) }) {
+		t.Errorf("Fill warns %q, %v; want a warning that ends with %q", warnings, err, want)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	gozk "github.com/go-zookeeper/zk"
+
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/cli/zkcli"
 	"github.com/hquorum/hquorum/internal/hbase/guard"
@@ -13,8 +15,6 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/internal/zkserver"
-
-	gozk "github.com/go-zookeeper/zk"
 )
 
 // TestGuarded checks that the guard's refusals and missing permissions are not mistaken for each other.
@@ -55,5 +55,22 @@ func TestGuarded(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "Refused") != test.guard || test.guard && strings.Contains(err.Error(), "you are") {
 			t.Errorf("%s: %v, want %q", test.command, err, test.want)
 		}
+	}
+}
+
+// TestTooLarge checks that the command names the likely cause when a server silently closes the connection after a
+// request that is too long.
+func TestTooLarge(t *testing.T) {
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	err = zkcli.Run(t.Context(), zkcli.Options{
+		Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Out: t.Output(), Err: t.Output(),
+		In: strings.NewReader("create /large " + strings.Repeat("a", 1<<20)),
+	})
+	if err == nil || !strings.Contains(err.Error(), "1048582 bytes, and servers refuse requests longer than their jute.maxbuffer") {
+		t.Error(err)
 	}
 }
