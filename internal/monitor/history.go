@@ -15,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
@@ -280,4 +281,108 @@ func flatten(fields map[string]string, name string, message any) {
 	default:
 		fields[name] = fmt.Sprint(m)
 	}
+}
+
+// selector chooses changes by their path, kind, time and author. The other fields of c may not be set yet.
+type selector = func(path string, c *sourceapi.Change) bool
+
+// selective is a Historian that is cheaper if it knows which changes are wanted.
+type selective interface {
+	SomeChanges(
+		ctx context.Context, of sourceapi.Changed, paths []string, selects selector, each func(sourceapi.Change),
+	) (since time.Time, err error)
+}
+
+// someChanges is h.Changes for the changes that selects chooses. Unless paths is nil, it has the znodes of all those.
+func someChanges(
+	ctx context.Context, h sourceapi.Historian, of sourceapi.Changed, paths []string,
+	selects selector, each func(sourceapi.Change),
+) (since time.Time, err error) {
+	if s, is := h.(selective); is {
+		return s.SomeChanges(ctx, of, paths, selects, each)
+	}
+	return h.Changes(ctx, of, func(c sourceapi.Change) {
+		if selects(cmp.Or(c.After, c.Before).Path, &c) {
+			each(c)
+		}
+	})
+}
+
+// peeker is a Quorum for which a znode's data and children cost more than the rest.
+type peeker interface {
+	Peek(ctx context.Context, path string) (hbasemodel.Znode, error)
+}
+
+// peek reads a znode for its ACL, or to see whether it exists.
+func (l *Monitor) peek(ctx context.Context, path string) (hbasemodel.Znode, error) {
+	if p, is := l.o.Quorum.(peeker); is {
+		return p.Peek(ctx, path)
+	}
+	z, _, err := l.o.Quorum.Read(ctx, path)
+	return z, err
+}
+
+// whyNoHistory explains why the quorum is not an hbasemodel.Historian.
+func (l *Monitor) whyNoHistory() string {
+	if server, is := l.o.Quorum.(incident.LogHolder); is && server.Logbook() == nil {
+		return "this hquorum keeps no history: set " + textfmt.ServeFlags("--keep-history")
+	}
+	return "the client port does not show the past: " + textfmt.FlagOrField(
+		"use --admin URL for an hquorum server, or --zk-data DIR for the files of a ZooKeeper",
+		"ask an hquorum server on its admin port")
+}
+
+// Past is the clock of a Quorum that shows a moment of the past. Its Follow replays the history up to that moment.
+type Past interface {
+	// Now returns the time that the replay has reached.
+	Now() time.Time
+	// There reports whether the replay has reached the requested moment.
+	There() bool
+}
+
+// player is the sink for a replay of the history. It runs the doctor as the replay advances.
+type player struct {
+	sink
+	ctx     context.Context
+	facts   facts
+	outage  hbasemodel.Outage // the last one
+	skipped int               // states since the last examination
+}
+
+// Outage implements hbasemodel.OutageSink.
+func (p *player) Outage(o hbasemodel.Outage) {
+	p.outage = o
+	p.Model.Outage(o)
+}
+
+// Ready implements hbasemodel.Sink.
+func (p *player) Ready(zxid int64, at time.Time) {
+	p.Model.Ready(zxid, at)
+	p.l.live.Store(true)
+	p.skipped++
+	if effort := int(p.l.effort.Load()); p.skipped < effort && !p.l.o.Past.There() {
+		return
+	}
+	p.skipped = 0
+	p.l.effort.Store(int32(effortOf(p.Clusters())))
+	p.facts.ask(p.ctx, p.l)
+	p.l.checkup.set(p.facts)
+	p.l.examine(p.ctx)
+	if p.l.o.Past.There() {
+		p.l.reportRecorded()
+		problem := ""
+		if p.outage.Has(at) {
+			problem = p.outage.Note() + "; this is the last state before that"
+		}
+		p.l.enter(Watching, problem, nil)
+	}
+}
+
+// sink returns the sink that follows the quorum until ctx ends.
+func (l *Monitor) sink(ctx context.Context) hbasemodel.Sink {
+	s := sink{l.model, l}
+	if l.o.Past == nil {
+		return s
+	}
+	return &player{sink: s, ctx: ctx}
 }

@@ -40,7 +40,7 @@ type Rule struct {
 	Explanation string
 	Advice      string
 	// For is how long the condition must hold.
-	For   time.Duration
+	For time.Duration
 
 	outage causality
 	look   *look
@@ -65,4 +65,19 @@ func AllRules() (all []doctor.Rule) {
 		})
 	}
 	return all
+}
+
+// Count gives the tally of anomalies.
+func Count(anomalies []Anomaly) (t Tally) {
+	for _, a := range anomalies {
+		switch a.Severity {
+		case Critical:
+			t.Critical++
+		case Warning:
+			t.Warning++
+		default:
+			t.Info++
+		}
+	}
+	return t
 }

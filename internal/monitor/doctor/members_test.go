@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +105,98 @@ func TestRulesOfTheWholeQuorum(t *testing.T) {
 		}
 		if strings.Join(got, "\n") != c.want {
 			t.Errorf("with %+v: got %q, want %q", c.m, got, c.want)
+		}
+	}
+}
+
+func TestAdviceForOneBadMember(t *testing.T) {
+	const unready = membership.Unready | membership.Unexplained
+	for name, c := range map[string]struct {
+		state        membership.State
+		causes       membership.Causes
+		free         int64
+		rule, advice string
+	}{
+		"aside":            {membership.Slow, membership.Aside | unready, 0, "Q2", "The other members serve"},
+		"cut off":          {membership.Away, membership.Suspended | unready, 0, "Q2", "The member runs"},
+		"locked":           {membership.Hung, membership.DatabaseHangs | unready, 0, "Q2", "Restart this member"},
+		"hung disk":        {membership.Hung, membership.DiskHangs | unready, 0, "Q2", "The member runs"},
+		"dead":             {membership.Down, 0, 0, "Q2", "Start the member"},
+		"slow disk":        {membership.Serving, membership.BadDisk, 70 << 30, "Q5", "Keep"},
+		"nearly full disk": {membership.Serving, 0, 1 << 20, "Q5", "Free some space"},
+		"full disk":        {membership.Serving, membership.BadDisk | membership.DiskFull, 0, "Q5", "Free"},
+	} {
+		bad := membership.Member{Name: "zk3", Up: c.state == membership.Serving, DiskFree: c.free}
+		if bad.Condition = (membership.Condition{State: c.state, Causes: c.causes}); c.causes.Has(membership.BadDisk) {
+			bad.DiskProblem = "the disk is bad"
+		}
+		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2", Up: true}, bad}
+		got := EvaluateMembers(&membership.Membership{Members: all}, time.Now())
+		if len(got) != 1 || got[0].Rule != c.rule || got[0].Severity != Warning ||
+			!strings.HasPrefix(got[0].Advice, c.advice) {
+			t.Errorf("%s: got %+v; want one warning of %s, whose advice begins with %q", name, got, c.rule, c.advice)
+		}
+	}
+}
+
+func TestOnlyVotersAreAdvisedToBeRemoved(t *testing.T) {
+	m := membership.Membership{Members: []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2"}}}
+	for _, want := range []bool{true, false} {
+		got := EvaluateMembers(&m, time.Now())
+		if len(got) != 1 || strings.Contains(got[0].Advice, "`hquorum member remove`") != want {
+			t.Errorf("with etcd %v: got %+v; want one problem, which names `member remove`: %t", m.Etcd, got, want)
+		}
+		m.Etcd = []membership.EtcdMember{{Up: true}}
+	}
+}
+
+func TestAdviceWithoutMajority(t *testing.T) {
+	for hangs, want := range map[membership.Causes]string{
+		0: "Start the missing members", membership.DiskHangs: "Repair the disks that hang, on zk2 and zk3",
+		membership.DatabaseHangs: "Restart zk2 and zk3",
+	} {
+		all := []membership.Member{{Name: "zk1", Up: true}, {Name: "zk2"}, {Name: "zk3"}}
+		all[1].Condition.Causes, all[2].Condition.Causes = hangs, hangs
+		got := EvaluateMembers(&membership.Membership{Members: all, Survives: -1}, time.Now())
+		survive := hangs != membership.DatabaseHangs // their data is intact
+		if len(got) != 1 || !strings.HasPrefix(got[0].Advice, want) ||
+			strings.Contains(got[0].Advice, "member survive") != survive {
+			t.Errorf("causes %b: got %+v; want the advice %q, with `member survive`: %t", hangs, got, want, survive)
+		}
+	}
+}
+
+func TestOrderOfAListIsNoDifference(t *testing.T) {
+	for other, want := range map[string]int{"L3,P6": 0, "P6": 1} {
+		m := &membership.Membership{Members: []membership.Member{
+			{Settings: map[string]string{"silence": "P6,L3"}}, {Settings: map[string]string{"silence": other}},
+		}}
+		if got := settingsDiffer(m, time.Time{}); len(got) != want {
+			t.Errorf("P6,L3 and %s: got %v; want %d findings", other, got, want)
+		}
+	}
+}
+
+func TestSlowDiskIsOneFinding(t *testing.T) {
+	const slow = "the disk is slow"
+	away := membership.Condition{State: membership.Away}
+	for _, c := range []struct {
+		member membership.Member
+		want   []string
+	}{
+		{membership.Member{DiskProblem: slow}, []string{"Q5"}},
+		{membership.Member{DiskProblem: slow, Condition: away}, []string{"Q16", "Q5"}},
+		{membership.Member{}, []string{"Q16"}},
+	} {
+		c.member.Name, c.member.Up, c.member.Unready = "zk1", true, "not serving: etcd is slow"
+		c.member.Condition.Causes = membership.Unready | membership.Unexplained
+		c.member.Condition.Causes |= membership.BadDisk.If(c.member.DiskProblem != "")
+		var got []string
+		for _, a := range EvaluateMembers(&membership.Membership{Members: []membership.Member{c.member}}, time.Now()) {
+			got = append(got, a.Rule)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got the rules %q; want %q", c.member, got, c.want)
 		}
 	}
 }

@@ -1,12 +1,16 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // metaAndTables are the rules about hbase:meta, tables and the cluster itself.
@@ -216,5 +220,121 @@ func drainingDead(x *examination) {
 			}
 		}
 		x.add(f)
+	}
+}
+
+// The advice after a shutdown. startOrSearch is for one that nobody has watched, so that a start may have failed since.
+const (
+	startHBase = "To start HBase again, wait until the region servers have stopped. Then stop any master that " +
+		"still runs, and run `start-hbase.sh`."
+	startOrSearch = startHBase + " Has a master been started since, and exited? " + fixStart
+)
+
+// The advice after a deletion begins with stopMasters.
+const (
+	stopMasters = "Stop the masters now, and start none: a master without these znodes deletes the WALs that " +
+		"replication peers still need, and HBase 2.4 can be damaged for good. Stop the region servers, too. "
+	rewindsAll = "The following restore also ends the sessions of all other programs on the quorum, and undoes " +
+		"their writes since the deletion. "
+	withoutHistory = "Copy the folders WALs, oldWALs and data/hbase of hbase.rootdir to a safe place. Then look for " +
+		"a member's history, ZooKeeper's data directory or a snapshot from before the deletion: docs/backups.md says " +
+		"how to restore each, and what you lose without one."
+)
+
+func clusterDeleted(x *examination) {
+	c := x.Snapshot.Cluster
+	if !c.Deleted() {
+		return
+	}
+	f := x.deletion(x.parent)
+	f.advice = x.restoreAdvice()
+	if !c.Unplanned {
+		f.severity, f.detail = Info, " HBase had been shut down before."
+		f.advice = "If that was intended, there is nothing to do. Otherwise: " + f.advice
+	}
+	x.add(f)
+}
+
+func shutDown(x *examination) {
+	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
+	ready := active != nil && wasReady(active.Readiness)
+	_, failed := x.failedStart()
+	switch {
+	case c.Up, !c.HasHBase(), c.ClientCopy:
+	case c.Unplanned:
+		f := x.deletion(x.path("running"))
+		f.severity, f.detail = Critical, " That makes all region servers stop."
+		if c.IntactZxid != 0 {
+			f.detail, f.advice = f.detail+" Other znodes were deleted with it.", x.restoreAdvice()
+		}
+		x.add(f)
+	case failed: // M2 has the advice
+	case c.Ended != nil:
+		x.add(finding{subject: x.path("running"), since: c.Ended.Time, summary: "HBase was shut down"})
+	case len(x.masters) == 0, ready: // otherwise it may be starting
+		x.add(finding{subject: x.path("running"), summary: "HBase was shut down", advice: startOrSearch})
+	}
+}
+
+// deletion says when, and by whom, the znode was deleted whose loss has ended the cluster.
+func (x *examination) deletion(path string) finding {
+	e := x.Snapshot.Cluster.Ended
+	summary := path + " was " + cmp.Or(e.Note, "deleted")
+	return finding{subject: path, since: e.Time, summary: summary}
+}
+
+// restoreAdvice says how to undo the deletion that has ended the cluster.
+func (x *examination) restoreAdvice() string {
+	zxid := x.Snapshot.Cluster.IntactZxid
+	if x.Restore == nil || zxid == 0 {
+		return stopMasters + withoutHistory
+	}
+	return stopMasters + rewindsAll + x.Restore(zxid) + " Then start HBase."
+}
+
+// needsRestore reports whether an anomaly is the deletion of more than the znode running.
+func (x *examination) needsRestore(a Anomaly) bool {
+	return a.Rule == "T6" || a.Rule == "T7" && x.Snapshot.Cluster.IntactZxid != 0
+}
+
+// fixRoot is the advice for znodes that belong to another root directory than the master's. The master has copied the
+// location of hbase:meta by then, so its new directory is of no use either.
+func fixRoot() string {
+	return "Kill HBase's servers, and repair nothing. If the earlier files still exist, correct hbase.rootdir or " +
+		"its mount, and start HBase. If they are gone, as after formatting HDFS, set both hbase.rootdir and " +
+		"zookeeper.znode.parent to new values, and start HBase. Give hquorum that parent in " +
+		textfmt.FlagOrField("--znode-parent", "its options") + "."
+}
+
+func checkRoot() string {
+	return "Then check that hbase.rootdir has the folder data/hbase/meta/1588230740. If not, it is empty or " +
+		"wrong. " + fixRoot() + " Only if the folder is there, "
+}
+
+// idChange returns the event that gave the cluster its id. It returns nil if there is none, or if the cluster has only
+// got its earlier id back.
+func (x *examination) idChange() *hbasemodel.Event {
+	changes := slices.DeleteFunc(slices.Clone(x.Events), func(e hbasemodel.Event) bool {
+		return e.Kind != hbasemodel.ClusterIDChanged
+	})
+	id := x.Snapshot.Cluster.ID
+	if len(changes) == 0 || changes[0].Old == id || changes[len(changes)-1].New != id {
+		return nil
+	}
+	return &changes[len(changes)-1]
+}
+
+// metaOfFormerRoot reports whether hbase:meta is recorded on a dead server from before the cluster got another id.
+func (x *examination) metaOfFormerRoot() bool {
+	change, meta := x.idChange(), serverstate.Meta(x.Snapshot)
+	return change != nil && meta != nil && !meta.ServerLives && meta.Server.StartTime().Before(change.Time)
+}
+
+func idChanged(x *examination) {
+	if e := x.idChange(); e != nil && x.recent(e.Time, x.t.IDChanged) && !x.Snapshot.Cluster.Deleted() {
+		x.add(finding{
+			subject: x.path("hbaseid"), since: e.Time, znodes: []string{x.path("hbaseid")},
+			summary: "The id of the cluster was " + e.Old + " and is now " + e.New,
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -166,4 +167,213 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 		"no region server's web UI lists them, and that HBase's folder WALs has none of a dead server. Then " +
 		x.hbck2("assigns", g.Names...) + ". If the master refuses, its log says why. Do not override that." +
 		reusedIDs
+}
+
+// maxProcedureStep is how long a procedure, or the child that it waits for, may take.
+const maxProcedureStep = 2 * time.Minute
+
+// procedure returns the master's oldest procedure that matches. It returns nil if none is known.
+func (x *examination) procedure(matches func(hbasemodel.MasterProcedure) bool) *hbasemodel.MasterProcedure {
+	if all := x.Snapshot.MasterProcedures(); all != nil {
+		if i := slices.IndexFunc(all.Rows, matches); i >= 0 {
+			return &all.Rows[i]
+		}
+	}
+	return nil
+}
+
+func recoversServer(p hbasemodel.MasterProcedure) bool { return p.Table == "" && p.Server.Host != "" }
+
+// procedureOf returns a procedure that works on one of these very regions, or on their dead server, or nil.
+func (x *examination) procedureOf(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
+	return x.procedure(func(p hbasemodel.MasterProcedure) bool {
+		return recoversServer(p) && p.Server == g.Server || slices.Contains(g.Names, p.Region)
+	})
+}
+
+// procedureNear returns the procedure that is most likely to hold up some regions, or nil.
+func (x *examination) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
+	if g.Abandoned { // that answer is newer
+		return nil
+	}
+	sameTable := func(p hbasemodel.MasterProcedure) bool { return p.Table == g.Table }
+	return cmp.Or(x.procedureOf(g), x.procedure(sameTable), x.procedure(recoversServer))
+}
+
+// waitAdvice says how to find what holds up a procedure.
+func waitAdvice(p *hbasemodel.MasterProcedure) string {
+	last := cmp.Or(p.WaitsFor, p)
+	advice := fmt.Sprintf("HBase is still working on this, and continues by itself when the cause is gone. Check "+
+		"HDFS: `hdfs dfsadmin -report` shows free space, safe mode and missing DataNodes. Then search the master's "+
+		"log for \"pid=%d\"", last.ID)
+	switch {
+	case last.WAL != "":
+		return advice + ", and the region servers' logs for the WAL's name. Leave the WAL in place unless they " +
+			"show that it is corrupt: it may have the only copy of its edits."
+	case last.Region != "":
+		return advice + ", and the region servers' logs for that region. The usual causes are a server that " +
+			"hangs, a missing class or codec, and a damaged HFile."
+	}
+	return advice + "."
+}
+
+// whyUnlisted says why a master's procedures are not known.
+func whyUnlisted(m *hbasemodel.MasterProbe) string {
+	switch {
+	case m.Coprocessor != "":
+		return "asking for the master's procedures would run its coprocessor " + m.Coprocessor
+	case m.ProceduresPaused:
+		return "the master's list of procedures is very large or slow, so hquorum asks for it less often"
+	}
+	return "the master does not list its procedures; with access control, that needs admin rights"
+}
+
+func stuckProcedures(x *examination) {
+	m := x.readyMaster()
+	if m == nil {
+		return
+	}
+	if m.Procedures == nil {
+		x.skip("", whyUnlisted(m))
+		x.lacked |= procedureList
+		return
+	}
+	for _, p := range m.Procedures.Rows {
+		// A lock lasts as long as its owner wants.
+		if step := cmp.Or(p.WaitsFor, &p); p.Class != "LockProcedure" && m.At.Sub(step.Since) >= maxProcedureStep {
+			f := finding{
+				subject: fmt.Sprint("procedure ", p.ID), since: p.Since, advice: waitAdvice(&p),
+				about:   []string{p.Table, p.Server.String()},
+				summary: fmt.Sprintf("The master has not finished %s", p),
+			}
+			if step.Region != "" {
+				x.blameSettings(&f, step.Table)
+			}
+			x.add(f)
+		}
+	}
+}
+
+// idleSince reports whether the master was asked well after a time, and had no procedure that may affect a table.
+func (x *examination) idleSince(at time.Time, table string) bool {
+	const margin = 5 * time.Second // for the clocks of different members
+	all, m := x.Snapshot.MasterProcedures(), x.probes.Master
+	affects := func(p hbasemodel.MasterProcedure) bool { return p.Table == "" || p.Table == table }
+	return all != nil && all.Count == len(all.Rows) && m.Readiness.State == hbasemodel.MasterReady &&
+		!at.IsZero() && m.At.Sub(at) > margin && x.procedure(affects) == nil
+}
+
+const defaultGroup = "default"
+
+// blameSettings reports whether the operator's own settings leave no server for a table's regions. If so, it adds that
+// to a finding about them, and replaces its advice.
+func (x *examination) blameSettings(f *finding, table string) bool {
+	group, servers := x.serversFor(table)
+	switch {
+	case x.inMaintenanceMode() && !strings.HasPrefix(table, "hbase:"):
+		f.detail += " The master is in maintenance mode, in which it opens only system tables."
+		f.advice = "When your repair is done, restart the master without hbase.master.maintenance_mode."
+	case len(servers) == 0 && group != defaultGroup:
+		f.detail += " The table's rsgroup, " + group + ", has no live server."
+		f.advice = "Start a server of that group, or add one to it: `move_servers_rsgroup` in `hbase shell`."
+	case len(servers) > 0 && !slices.ContainsFunc(servers, takesRegions):
+		which := "Every live region server"
+		if len(servers) < len(x.Snapshot.RegionServers.Rows) {
+			which += " of the table's rsgroup, " + group + ","
+		}
+		f.detail += " " + which + " is decommissioned, and so takes no regions."
+		f.advice = "Run `recommission_regionserver '" + servers[0].Name + "'` in `hbase shell`, or start another " +
+			"region server."
+	default:
+		return false
+	}
+	return true
+}
+
+func takesRegions(r *hbasemodel.RegionServer) bool { return !r.Draining }
+
+func (x *examination) inMaintenanceMode() bool {
+	active, m := x.Snapshot.Masters.Active, x.probes.Master
+	return active != nil && m != nil && m.Epoch == active.Epoch && m.MaintenanceMode
+}
+
+// serversFor returns a table's rsgroup, and its live servers. Without rsgroups, all are in the default one.
+func (x *examination) serversFor(table string) (group string, servers []*hbasemodel.RegionServer) {
+	group, groupOf := defaultGroup, map[string]string{}
+	for _, g := range x.Snapshot.Groups.Rows {
+		if g.Name == defaultGroup { // its znode does not list the servers that have joined since it was written
+			continue
+		}
+		if slices.Contains(g.Tables, table) {
+			group = g.Name
+		}
+		for _, address := range g.Servers {
+			groupOf[address] = g.Name
+		}
+	}
+	for _, r := range x.Snapshot.RegionServers.Rows {
+		if cmp.Or(groupOf[r.Server.Address()], defaultGroup) == group {
+			servers = append(servers, r)
+		}
+	}
+	return group, servers
+}
+
+// beforeHBCK2 are the releases of HBase 2 whose masters lack the calls that HBCK2 makes.
+var beforeHBCK2 = []string{"2.0.0", "2.0.1", "2.0.2", "2.1.0", "2.1.1"}
+
+// version returns the master's version of HBase, or else a region server's, or "".
+func (x *examination) version() string {
+	if m := x.probes.Master; m != nil && m.Version != "" {
+		return m.Version
+	}
+	if servers := x.Snapshot.RegionServers.Rows; len(servers) > 0 {
+		return servers[0].Version
+	}
+	return ""
+}
+
+func (x *examination) isHBase1() bool { return strings.HasPrefix(x.version(), "1.") }
+
+// hbck2 returns the words that advise a command of HBCK2. The names come from outside.
+func (x *examination) hbck2(command string, names ...string) string {
+	for _, name := range names {
+		if !plainHost(strings.ReplaceAll(name, ",", "")) || strings.HasPrefix(name, "-") {
+			name = "NAME"
+		}
+		command += " " + name
+	}
+	advice := "run `hbase hbck -j hbase-hbck2.jar " + command + "`"
+	if slices.Contains(beforeHBCK2, x.version()) {
+		return "upgrade HBase, because " + x.version() + " is too old for HBCK2, and " + advice
+	}
+	if v := x.version(); !strings.HasPrefix(v, "2.2.") && !strings.HasPrefix(v, "2.6.") {
+		return advice + " (tested only with HBase 2.2 and 2.6)"
+	}
+	return advice
+}
+
+// recoverFirst replaces a repair while awaitsRecovery is true.
+const recoverFirst = "Repair nothing here until the master has recovered the dead servers, whose WALs may have " +
+	"edits for these regions. Then ask the doctor again."
+
+// awaitsRecovery reports whether any region is still recorded on a dead server.
+func (x *examination) awaitsRecovery() bool {
+	onDead := func(g hbasemodel.RegionGroup) bool { return g.Fault == hbasemodel.RegionOnDeadServer }
+	return x.probes.Census != nil && slices.ContainsFunc(x.probes.Census.Unavailable, onDead)
+}
+
+// stoppingRules may advise stopping a region server.
+var stoppingRules = []string{"R6", "R11", "A1", "A3", "A4", "A5", "C1", "C4", "P1"}
+
+// warnOfClaims keeps a reader who begins at the top from stopping a server whose queue nobody could claim.
+func warnOfClaims(all []Anomaly) {
+	if !slices.ContainsFunc(all, func(a Anomaly) bool { return a.Rule == "P7" }) {
+		return
+	}
+	for i, a := range all {
+		if slices.Contains(stoppingRules, a.Rule) {
+			all[i].Advice = "Read P7 before you stop a region server. " + a.Advice
+		}
+	}
 }

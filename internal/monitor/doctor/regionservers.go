@@ -13,6 +13,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // regionServers are the rules about region servers' lives (RegionServerTracker,
@@ -310,4 +311,122 @@ func wrongVerdicts(x *examination) {
 			})
 		}
 	}
+}
+
+// titles go before the address of a server at the start of a sentence.
+var titles = map[hbasemodel.Role]string{
+	hbasemodel.RoleMaster: "The active master ", hbasemodel.RoleBackupMaster: "Backup master ",
+}
+
+func nearExpiry(x *examination) {
+	heard := false
+	for _, s := range x.Sessions {
+		heard = heard || !s.Heard.IsZero()
+		last := cmp.Or(s.Heard, s.SilentSince)
+		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
+			continue
+		}
+		silent, timeout := x.Asked.Sub(last), millis(s.TimeoutMs)
+		near := float64(silent) > x.t.NearExpiry*float64(timeout)
+		dead := serverstate.SeemsDead(x.Snapshot, s)
+		if timeout == 0 || !near && !dead && s.SilentSince.IsZero() {
+			continue
+		}
+		if !s.MachineLost.IsZero() || !s.Connected && x.replaced(s.Servers) {
+			continue
+		}
+		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
+		if !near {
+			f.severity = Info
+		}
+		who := "A " + string(s.Role)
+		if len(s.Servers) > 0 {
+			f.subject, who = s.Servers[0], titles[s.Role]+short(s.Servers[0])
+		}
+		if s.Paused {
+			who += " is paused: its machine answers, but the process"
+		}
+		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s",
+			who, textfmt.Duration(silent), textfmt.Duration(timeout))
+		if s.Told() && !s.Connected {
+			f.detail += " It has no connection."
+		}
+		if dead {
+			presumeDead(&f, s)
+		}
+		x.add(f)
+	}
+	if !heard && len(x.Sessions) > 0 && x.Traffic == nil { // a running member also knows who is silent at the others
+		x.skip("", "the quorum does not report when it last heard from its clients")
+	}
+}
+
+// presumeDead rewords the finding about a silent server whose port accepts no connection.
+func presumeDead(f *finding, s *hbasemodel.Session) {
+	f.severity = Critical
+	if s.Role == hbasemodel.RoleBackupMaster { // no client needs it
+		f.severity = Warning
+	}
+	f.summary, f.together = titles[s.Role]+short(f.subject)+" has probably died", "have probably died"
+	f.detail = fmt.Sprintf(" Its connection has ended, and its port accepts no new ones. Its session expires after "+
+		"%s of silence.", textfmt.Duration(millis(s.TimeoutMs)))
+	f.advice = "Check whether the process runs (`jps`). If not, look at the end of its log, and in `dmesg` for the " +
+		"OOM killer, and start it again. If it does, check its network."
+}
+
+func unreachableMachines(x *examination) {
+	for _, s := range x.Sessions {
+		if s.Cluster != x.parent || len(s.Servers) == 0 || s.MachineLost.IsZero() {
+			continue
+		}
+		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: few(s.Ephemerals)}
+		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
+			short(f.subject), textfmt.Duration(max(x.Asked.Sub(s.MachineLost), 0)))
+		if s.Spared != "" {
+			f.detail += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
+				textfmt.Duration(millis(s.TimeoutMs)), s.Spared)
+		}
+		if host, _, named := strings.Cut(f.subject, ","); named && plainHost(host) {
+			f.detail += " If the machine is off, run `hquorum expire " + host + "`."
+		}
+		x.add(f)
+	}
+}
+
+// plainHost reports whether a host's name can go into a command for a shell. Any client can choose it.
+func plainHost(host string) bool {
+	return strings.TrimLeft(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_:") == ""
+}
+
+// The advice depends on whether a region server has ever joined. One that cannot reach the master leaves no znode.
+const (
+	searchServerLogs = "search their logs for \"reportForDuty failed\", which means that they cannot reach the master."
+	restartServers   = "Start the region servers: `hbase-daemon.sh start regionserver`. If they run, " +
+		searchServerLogs
+	findServers = "If region servers run, " + searchServerLogs + " Then run `ss -ltnp` on its machine to see where " +
+		"it listens, make sure that no machine has its own name on the line for 127.0.1.1 in /etc/hosts, and check " +
+		"the firewalls. Without those words, compare their hbase.zookeeper.quorum and zookeeper.znode.parent with " +
+		"the master's. If none runs, start them: `hbase-daemon.sh start regionserver`."
+)
+
+func noServers(x *examination) {
+	c := x.Snapshot.Cluster
+	if !c.Up || len(x.Snapshot.RegionServers.Rows) > 0 {
+		return
+	}
+	f := finding{subject: x.path("rs"), early: Warning, znodes: []string{x.path("rs"), x.path("running")}}
+	f.summary, f.advice = "HBase was not shut down, but no region server is running", restartServers
+	switch last, meta := x.lastServer(), serverstate.Meta(x.Snapshot); {
+	case last != nil && last.Left.After(c.UpSince):
+		f.since, f.detail = last.Left, departed(last)
+	case meta == nil || meta.Origin.Mtime.Before(c.UpSince):
+		f.since, f.summary, f.advice = c.UpSince, "HBase has been started, but no region server has joined", ""
+	}
+	if m := x.strayServer(cmp.Or(f.since, x.Now)); m != nil {
+		f.detail += fmt.Sprintf(" A client at %s has looked for %s, as a region server with that parent would.",
+			m.Address, m.Path)
+		f.advice = "If a region server runs at " + m.Address + ", set zookeeper.znode.parent to $PARENT in its " +
+			"hbase-site.xml, and restart it. Otherwise: " + cmp.Or(f.advice, findServers)
+	}
+	x.add(f)
 }

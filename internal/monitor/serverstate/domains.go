@@ -1,12 +1,9 @@
-// Package kinship says what servers have in common: a host, a subnet, a part of their names, or a member of the
-// quorum. When several servers fail together, that usually points at the cause.
-//
-// All functions are pure, and take time in proportion to the number of servers.
 package serverstate
 
 import (
 	"fmt"
 	"math"
+	"net/netip"
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/textfmt"
@@ -137,4 +134,144 @@ func (b SharedDomains) Describe(n int, noun string) string {
 		return fmt.Sprintf("all %s %s %s", textfmt.Number(n), noun, where)
 	}
 	return fmt.Sprintf("%s of the %s %s %s", textfmt.Number(n), textfmt.Number(first.Total), noun, where)
+}
+
+// DomainKind is a way in which servers can be related.
+type DomainKind string
+
+// The kinds.
+const (
+	HostDomain DomainKind = "host"
+	// SubnetDomain is a /24 of IPv4, or a /64 of IPv6.
+	SubnetDomain DomainKind = "subnet"
+	// NameDomain is the beginning of a host name, such as hb-r07-*, or its domain, such as *.rack7.example.org.
+	NameDomain   DomainKind = "name"
+	MemberDomain DomainKind = "member"
+)
+
+// Domain is something that servers can share.
+type Domain struct {
+	Kind  DomainKind
+	Value string
+}
+
+// String names the trait.
+func (t Domain) String() string {
+	if t.Kind == MemberDomain {
+		return "hquorum member " + t.Value
+	}
+	return t.Value
+}
+
+// phrase returns the words that follow "servers" in a sentence, such as "in 10.20.7.0/24".
+func (t Domain) phrase() string {
+	return map[DomainKind]string{HostDomain: "on ", SubnetDomain: "in ", NameDomain: "named ", MemberDomain: "connected to "}[t.Kind] + t.String()
+}
+
+// traits returns the values of a server's traits of a kind, and whether these are known.
+func (s Placement) traits(kind DomainKind) (values []string, known bool) {
+	value := s.Host
+	switch kind {
+	case NameDomain:
+		return patterns(strings.ToLower(s.Host)), s.Host != ""
+	case SubnetDomain:
+		value = s.subnet()
+	case MemberDomain:
+		value = s.Member
+	}
+	if value == "" {
+		return nil, false
+	}
+	return []string{value}, true
+}
+
+func (s Placement) subnet() string {
+	ip, err := netip.ParseAddr(s.Host)
+	if err != nil {
+		ip, err = netip.ParseAddr(s.Address)
+	}
+	if err != nil {
+		withPort, _ := netip.ParseAddrPort(s.Address)
+		ip = withPort.Addr()
+	}
+	bits := 64
+	if ip = ip.Unmap(); ip.Is4() {
+		bits = 24
+	}
+	if subnet, _ := ip.Prefix(bits); subnet.IsValid() {
+		return subnet.String()
+	}
+	return ""
+}
+
+// patterns returns the wildcard patterns that match a host name: its prefixes up to a dash, an underscore or the end of
+// a number, and its domains.
+func patterns(host string) (all []string) {
+	if _, err := netip.ParseAddr(host); err == nil {
+		return nil
+	}
+	label, _, _ := strings.Cut(host, ".")
+	for i := 1; i < len(label); i++ {
+		before, at := label[i-1], label[i]
+		if before == '-' || before == '_' || '0' <= before && before <= '9' && 'a' <= at && at <= 'z' {
+			all = append(all, label[:i]+"*")
+		}
+	}
+	for i := range len(host) {
+		if host[i] == '.' {
+			all = append(all, "*"+host[i:])
+		}
+	}
+	return all
+}
+
+// Partition returns for each server the name of its group, such as its rack, or nil if the servers do not fall into
+// useful groups. A server whose group is not known has an empty name.
+//
+// It prefers a split into about as many groups as each group has servers.
+func Partition(servers []Placement) (best []string) {
+	splits := []func(Placement) string{
+		func(s Placement) string { return s.prefix(0) }, func(s Placement) string { return s.prefix(1) },
+		func(s Placement) string { return s.prefix(2) }, func(s Placement) string { return s.prefix(3) },
+		Placement.domain, Placement.subnet, func(s Placement) string { return s.Host },
+	}
+	least := math.Inf(1)
+	for _, split := range splits {
+		names, sizes := make([]string, len(servers)), map[string]int{}
+		for i, s := range servers {
+			names[i] = split(s)
+			sizes[names[i]]++
+		}
+		unknown := sizes[""]
+		delete(sizes, "")
+		n, groups := float64(len(servers)), float64(len(sizes))
+		if groups < 2 || n/groups < minGroupSize || float64(unknown) > (1-minShare)*n {
+			continue
+		}
+		if distance := math.Abs(math.Log(groups * groups / n)); distance < least {
+			best, least = names, distance
+		}
+	}
+	return best
+}
+
+// minGroupSize is the smallest average size of a partition's groups.
+const minGroupSize = 3
+
+// prefix returns the n-th shortest pattern for the beginning of the host's name, or "".
+func (s Placement) prefix(n int) string {
+	if all := patterns(strings.ToLower(s.Host)); n < len(all) && strings.HasSuffix(all[n], "*") {
+		return all[n]
+	}
+	return ""
+}
+
+// domain returns the pattern for the host's domain, or "".
+func (s Placement) domain() string {
+	for _, p := range patterns(strings.ToLower(s.Host)) {
+		if strings.HasPrefix(p, "*") {
+			return p
+		}
+	}
+	return ""
 }

@@ -7,10 +7,12 @@ package serverstate
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // Trouble is why a server that holds its znode does not serve.
@@ -166,4 +168,48 @@ func Meta(s *hbasemodel.Snapshot) *hbasemodel.MetaLocation {
 // Serves reports whether hbase:meta is open on a live server.
 func Serves(m *hbasemodel.MetaLocation) bool {
 	return (m.ServerLives || m.ServerUnknown) && m.State == payload.RegionOpen
+}
+
+// Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
+// session, and has not kept trying.
+func Casual(r hbasemodel.RefusedLogin) bool {
+	const minAttempts, minTime = 10, 30 * time.Second
+	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
+}
+
+// Unread says which znodes of a cluster could not be read, and which login would help. It returns "" if all were read.
+func Unread(c *hbasemodel.Cluster) string {
+	switch {
+	case len(c.Hidden) == 0 && c.Withheld:
+		return "Names from HBase's own servers are " + textfmt.HiddenFromVisitors + "; " + textfmt.VisitorAdvice()
+	case len(c.Hidden) == 0:
+		return ""
+	}
+	const most = 20
+	names := strings.Join(c.Hidden[:min(len(c.Hidden), most)], ", ")
+	if len(c.Hidden) > most {
+		names += " and more"
+	}
+	if c.Withheld {
+		return "Protected in " + c.Parent + ", and " + textfmt.HiddenFromVisitors + ": " + names + "; " + textfmt.VisitorAdvice()
+	}
+	return "ACLs hide " + names + " in " + c.Parent + "; " + textfmt.LoginAdvice()
+}
+
+// Elected reports whether a backup master has left because it became active.
+func Elected(e hbasemodel.Event) bool {
+	return e.Kind == hbasemodel.BackupLeft && e.Cause == hbasemodel.CauseWithdrawn
+}
+
+// Replaces reports whether an event's Old is the server that was there before.
+func Replaces(kind hbasemodel.EventKind) bool {
+	return kind == hbasemodel.MasterElected || kind == hbasemodel.RegionServerRestarted || kind == hbasemodel.MetaMoved
+}
+
+// ShortName returns host:port for the full name of a server, and any other text as it is.
+func ShortName(name string) string {
+	if server, err := payload.ParseServerName(name); err == nil {
+		return server.Address()
+	}
+	return name
 }

@@ -1,0 +1,84 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
+)
+
+// Problem is a finding with those that it explains.
+type Problem struct {
+	doctor.Anomaly
+	Consequences []doctor.Anomaly
+}
+
+// Problems folds findings under their causes, and keeps their order.
+func Problems(findings []doctor.Anomaly) (all []Problem) {
+	for _, a := range findings { // a cause comes before its consequences
+		explains := func(p Problem) bool {
+			return p.Rule == a.Cause && p.Subject == a.CauseSubject && p.Cluster == a.Cluster
+		}
+		if at := slices.IndexFunc(all, explains); at >= 0 {
+			all[at].Consequences = append(all[at].Consequences, a)
+		} else {
+			all = append(all, Problem{Anomaly: a})
+		}
+	}
+	return all
+}
+
+// Tally counts findings without their consequences.
+func Tally(findings []doctor.Anomaly) doctor.Tally {
+	return doctor.Count(slices.DeleteFunc(slices.Clone(findings), func(a doctor.Anomaly) bool { return a.Cause != "" }))
+}
+
+// Message returns a finding's message, and says if that is out of date.
+func Message(a doctor.Anomaly) string {
+	if a.Stale {
+		return a.Message + " This was last seen, and cannot be checked now."
+	}
+	return a.Message
+}
+
+// Word returns a verdict as screens name it, and its level: good, unknown, warning or critical. c may be nil.
+func Word(v doctor.Verdict, c *hbasemodel.Cluster) (word, level string) {
+	switch {
+	case v.Stale:
+		return "Last seen", "unknown"
+	case v.Severity != "":
+		return textfmt.Capitalize(string(v.Severity)), string(v.Severity)
+	case v.State == monitor.Healthy:
+		return "Healthy", "good"
+	case c != nil && !c.HasHBase():
+		return "No HBase", "unknown"
+	}
+	return "Unchecked", "unknown"
+}
+
+// RegionState is how many regions are in one state.
+type RegionState struct {
+	Name  string
+	Count int
+	// Severity says how bad it is for a region to be in this state. It is empty for open regions.
+	Severity doctor.Severity
+}
+
+// RegionStates returns the counts in the order in which screens show them, or nil if n is nil.
+func RegionStates(n *hbasemodel.RegionCounts) []RegionState {
+	if n == nil {
+		return nil
+	}
+	states := []RegionState{
+		{"open", n.Open, ""},
+		{"in transition", n.InTransition, doctor.Warning},
+		{"offline", n.Offline, doctor.Critical},
+		{"missing from hbase:meta", n.Missing, doctor.Critical},
+	}
+	if n.Overlapping > 0 {
+		states = append(states, RegionState{"overlapping", n.Overlapping, doctor.Critical})
+	}
+	return states
+}
