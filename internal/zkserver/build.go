@@ -1,8 +1,10 @@
 package zkserver
 
 import (
+	"net/http"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/debugpages"
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 	"github.com/hquorum/hquorum/internal/zkserver/audit"
 	"github.com/hquorum/hquorum/internal/zkserver/auth"
@@ -145,3 +147,6 @@ func (s *Server) newAuth() *auth.Registry {
 }
 
 const handshakeTimeout = 10 * time.Second
+
+// Prometheus's client imports expvar, which puts the command line on the default mux.
+var _ = debugpages.Remove(http.DefaultServeMux, "/debug/vars")

@@ -196,3 +196,79 @@ func BenchmarkInquiry(b *testing.B) {
 		})
 	}
 }
+
+func TestOriginsAreThoseOfReadableServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, visitor := withDeparture(t, Config{Noted: underRS})
+		want := func(n int) {
+			t.Helper()
+			var r proto.GetDataResponse
+			var got proto.Origins
+			visitor.Must(proto.OpGetData, proto.GetDataRequest{Path: proto.OriginsPath}.Append, &r)
+			if err := json.Unmarshal(r.Data, &got); err != nil || len(got) != n {
+				t.Errorf("got %s, %v; want %d addresses", r.Data, err, n)
+			}
+			for id, address := range got {
+				if address != s.Origins()[id] {
+					t.Errorf("got %q for %s; want %q", address, id.Hex(), s.Origins()[id])
+				}
+			}
+		}
+		mustCreate(client(t, s), "/no-server", znode.ModeEphemeral)
+		want(0)
+		mustCreate(client(t, s), "/hbase/rs/a", znode.ModeEphemeral)
+		want(1)
+		closed := []znode.ACL{{Perms: znode.Admin, ID: znode.Anyone}}
+		visitor.Must(proto.OpSetACL, proto.SetACLRequest{Path: "/hbase/rs/a", ACL: closed, Version: -1}.Append,
+			&proto.StatResponse{})
+		want(0)
+
+		mustCreate(visitor, "/zookeeper/origins", 0)
+		if got := visitor.Call(proto.OpCreate, create(proto.OriginsPath, 0)).Err; got == proto.OK {
+			t.Errorf("a create of %s = %v; want an error", proto.OriginsPath, got)
+		}
+	})
+}
+
+// An exit reaches all servers, outlives them, and is deleted with its departure.
+func TestRecordExits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backend := memstore.NewServer(memstore.Options{})
+		start := func(id string) *Server {
+			return open(t, Config{ID: id, Noted: underRS, KeepDepartures: 5 * time.Minute}, backend.Open("/x/", nil))
+		}
+		servers := []*Server{start("a"), start("b"), start("c")}
+		c := client(t, servers[0])
+		mustCreate(c, "/hbase", 0)
+		mustCreate(c, "/hbase/rs", 0)
+		mustCreate(c, "/hbase/rs/x", znode.ModeEphemeral)
+		remove(c, "/hbase/rs/x")
+		var told []*diary
+		for _, s := range servers {
+			told = append(told, follow(t, s, hbase))
+		}
+		want := told[1].last(t)
+		want.Exit, want.AbortReason = "aborted", "IOE in log roller"
+		if err := servers[1].RecordExits(t.Context(), []Departure{want}); err != nil {
+			t.Fatal(err)
+		}
+		for i, s := range servers {
+			if got := told[i].last(t); got != want {
+				t.Errorf("server %d reported %+v; want %+v", i, got, want)
+			}
+			s.Close()
+		}
+
+		restarted := start("d")
+		defer restarted.Close()
+		mustCreate(client(t, restarted), "/writer", 0)
+		time.Sleep(3 * time.Minute)
+		if got := follow(t, restarted, hbase).last(t); got != want {
+			t.Errorf("after a restart, got %+v; want %+v", got, want)
+		}
+		time.Sleep(4 * time.Minute)
+		if got := exits.Names(restarted.notes); len(got) > 0 {
+			t.Errorf("got the notes %v after their departure was forgotten; want none", got)
+		}
+	})
+}

@@ -1,8 +1,15 @@
 package zkserver
 
 import (
+	"context"
+	"time"
+
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zkserver/conn"
+	"github.com/hquorum/hquorum/internal/zkserver/history"
+	"github.com/hquorum/hquorum/internal/zkserver/metrics"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -40,4 +47,54 @@ func (o observers) filter(selects func(znode.Path) bool) func(znode.Path) bool {
 		o.hooks.Try(func() { selected = selects(p) })
 		return selected
 	}
+}
+
+// recorder receives the tree's changes from the replica's hooks. Run writes them to disk until ctx ends.
+type recorder interface {
+	Applied(zxid znode.Zxid, t *record.Txn, numbers []int32)
+	Departed(s record.Ephemeral, d *record.Departure)
+	Replaced(known time.Time)
+	Begin(r *replica.Replica)
+	Run(ctx context.Context) error
+	Problem() error
+}
+
+// noRecorder discards all changes.
+type noRecorder struct{}
+
+func (noRecorder) Applied(znode.Zxid, *record.Txn, []int32)     {}
+func (noRecorder) Departed(record.Ephemeral, *record.Departure) {}
+func (noRecorder) Replaced(time.Time)                           {}
+func (noRecorder) Begin(*replica.Replica)                       {}
+func (noRecorder) Run(context.Context) error                    { return nil }
+func (noRecorder) Problem() error                               { return nil }
+
+// newRecorder returns the recorder that Config.History configures.
+func (s *Server) newRecorder() recorder {
+	h := s.cfg.History
+	if h.Dir == "" {
+		return noRecorder{}
+	}
+	return history.New(history.Options{Dir: h.Dir, Age: h.Age, Size: h.Size, Log: s.log, Count: s.counts})
+}
+
+// slowWriteLog2 sets the disk wait from which the history counts a write as slow: 2^29 ns, about half a second.
+const slowWriteLog2 = 29
+
+// counts returns the load and the delays since the start, for the history.
+func (s *Server) counts() history.Counts {
+	now, served := time.Now(), s.hub.Stats()
+	awaited := metrics.Commit
+	if s.cfg.Journal != nil {
+		awaited = metrics.Append
+	}
+	writes := s.store.Reports(now)[awaited].Times
+	c := history.Counts{
+		Requests: served.Received, Slow: served.Slow, Refused: served.Rejected, Leaders: -1,
+		SlowWrites: int64(writes.Count - writes.AtMost(slowWriteLog2)), Away: s.gauges.away.total(now),
+	}
+	if leaders := s.cfg.History.Leaders; leaders != nil {
+		c.Leaders = leaders()
+	}
+	return c
 }

@@ -3,9 +3,11 @@ package zkserver
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/zkserver/metrics"
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
@@ -132,3 +134,20 @@ func (s *Server) endSilence() {
 		s.sessions.RenewSoon()
 	}
 }
+
+// gauges is what the server measures of itself, beside what its parts count.
+type gauges struct {
+	batches  metrics.Distribution // writes in a batch
+	away     outages
+	lag      atomic.Int64 // nanoseconds
+	answered atomic.Pointer[time.Time]
+}
+
+// heard notes that the store has answered.
+func (g *gauges) heard() {
+	now := time.Now()
+	g.answered.Store(&now)
+}
+
+// silence is the time since then.
+func (g *gauges) silence() time.Duration { return time.Since(*g.answered.Load()) }

@@ -1,6 +1,8 @@
 package zkserver
 
 import (
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
@@ -81,4 +83,69 @@ func (s *Server) logStep(old, next serving.State, f serving.Facts) {
 	default:
 		s.log.Error().Err(next.Why).Msg("clients are sent away")
 	}
+}
+
+// watchdog disconnects the clients when the server is stuck. It never calls the store or the disk, so it
+// works even if those calls do not return.
+func (s *Server) watchdog() {
+	interval := min(probeInterval, s.cfg.TickTime/4) / 2
+	for wait(s.ctx, interval) {
+		s.unleased.Add(int64(interval)) // counted in rounds, so that a pause of this process adds nothing
+		if s.sessions.Alive() == nil {
+			s.unleased.Store(0)
+		}
+		s.step(serving.Tick)
+	}
+}
+
+// Delays returns for how long the process has paused lately, and for how long the store has been slow.
+func (s *Server) Delays() (process, store time.Duration) {
+	return s.pauses.Total(), max(s.waits.Total(), min(s.silence(), s.limits.Stale))
+}
+
+// health holds an error, or nil, without a lock.
+type health struct{ err atomic.Pointer[error] }
+
+func (h *health) get() error {
+	if err := h.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (h *health) set(err error) {
+	if err == nil {
+		h.err.Store(nil)
+		return
+	}
+	h.err.Store(&err)
+}
+
+// every does something again and again, while clients are served, until Close.
+func (s *Server) every(interval time.Duration, do func()) {
+	for wait(s.ctx, interval) {
+		if s.Health() == nil {
+			do()
+		}
+	}
+}
+
+// retryPause waits for a second, and while the store is out of reach, between two attempts at
+// what can be done later; false: the server is closed.
+func (s *Server) retryPause() bool {
+	for wait(s.ctx, time.Second) {
+		if s.Suspended() == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// Current returns nil while the tree that this server shows keeps following the store, even if it is a copy. Otherwise
+// it returns Health's error. On slow disks, the tree may lag by more than Health allows.
+func (s *Server) Current() error {
+	if err := s.duties().Serving; !errors.Is(err, serving.ErrCopy) {
+		return err
+	}
+	return nil
 }

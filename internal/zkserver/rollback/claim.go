@@ -3,10 +3,12 @@ package rollback
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/notes"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -71,3 +73,83 @@ func (c *Claim) Note(ctx context.Context) error {
 }
 
 func (c *Claim) unnoted() store.Compare { return store.Compare{Key: c.Put().Key} }
+
+// ErrDisputed means that other servers keep serving a store that one server takes for a restored one.
+var ErrDisputed = errors.New("this server has seen writes that etcd lacks, but other servers serve that etcd")
+
+// Dispute is ErrDisputed with the Loss that the server claims. Only the operator can decide it.
+type Dispute struct{ Loss }
+
+func (Dispute) Error() string { return ErrDisputed.Error() }
+func (Dispute) Unwrap() error { return ErrDisputed }
+
+// Disputes holds a note for each Dispute, under the name of the server that claims the loss.
+const Disputes notes.Topic[Dispute] = "dispute"
+
+// disputeLife is how long a Dispute is reported after its server's last attempt to start. That server may be gone.
+const disputeLife = 24 * time.Hour
+
+// Disputants returns the sorted names of the servers whose disputes are open. An accepted loss closes all earlier
+// disputes, because it ends their sessions.
+func Disputants(disputes map[string]Dispute, accepted []Loss, now time.Time) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(disputes)), func(name string) bool {
+		d := disputes[name]
+		return now.Sub(d.Noticed) > disputeLife ||
+			slices.ContainsFunc(accepted, func(l Loss) bool { return l.After >= d.After })
+	})
+}
+
+// Facts is what a server knows about the store's past. Check fills in the first two fields, which is all that a running
+// server has. The others describe a start.
+type Facts struct {
+	Claim *Claim // the store lacks writes that the server has seen
+	Gone  error  // the store lacks the server's whole tree
+
+	Remembers bool // the server has a Mark
+	Elsewhere bool // the Mark was made at other endpoints, and so perhaps in another store
+	Disputed  bool // the server remembers that others have served without its Mark
+	Posted    bool // the store has this server's note of a Dispute
+	Required  bool // the operator says that the store has a tree, but no server has served it
+	Imported  bool // the tree comes from a snapshot or a ZooKeeper, or is about to
+	Restored  bool // the operator says that the store was restored
+	Again     bool // the operator said so at the last start, too
+}
+
+// Step is what a server does about its own Mark.
+type Step int
+
+// A server that starts goes on after Serve and Note, and after a Report that nobody disputes.
+const (
+	Serve  Step = iota
+	Note        // call Claim.Note
+	Report      // call Claim.Report
+	Post        // leave a note of the Dispute, for the operator to decide
+	Refuse      // the tree is gone
+)
+
+// Decision is a Step, and what follows it if the server goes on.
+type Decision struct {
+	Step     Step
+	Accept   bool // the loss in the server's own Dispute is true
+	Assume   bool // report what Assume returns
+	Leftover bool // no loss explains why the operator still says that the store was restored
+}
+
+// Decide returns what a server does. Only the operator ends a Dispute: otherwise, a supervisor would restart the server
+// until it happened to find the others away. An operator's repeated word proves nothing to a server with a Mark,
+// because a second restore shows in the Mark.
+func Decide(f Facts) Decision {
+	d := Decision{Accept: f.Restored && f.Posted, Assume: f.Restored && (!f.Again || !f.Remembers)}
+	d.Leftover = f.Again && f.Claim == nil && !d.Accept
+	switch lacks := f.Claim != nil; {
+	case lacks && (f.Claim.Noted || f.Restored):
+		d.Step = Note
+	case lacks && (f.Disputed || f.Posted || f.Elsewhere):
+		return Decision{Step: Post}
+	case lacks:
+		d.Step = Report
+	case !f.Imported && (f.Gone != nil || f.Required && !f.Remembers):
+		return Decision{Step: Refuse}
+	}
+	return d
+}

@@ -5,8 +5,12 @@
 package serving
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"time"
 
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/shim/store"
 )
@@ -102,4 +106,114 @@ func away(why error) State {
 		return State{}
 	}
 	return State{Mode: Away, Why: why}
+}
+
+// Facts are all that a decision depends on.
+type Facts struct {
+	Tick        time.Duration // tickTime
+	Silence     time.Duration // since the oldest unanswered probe
+	Unconfirmed time.Duration // since the replica was last known to be current
+	Unanswered  time.Duration // since the last answer to a probe, however late that came
+	Journal     time.Duration // for which the journal's disk has not answered
+	Unleased    time.Duration // since the lease ended
+	Slack       time.Duration // by which slow disks extend the limit of silence
+
+	Probe    error // why the last probe failed
+	Lease    error // why the server has no lease
+	Withheld error // why its tree must not be shown for now
+	Retired  error // why its tree must never be shown again
+	Aside    error // why the other servers seem to be clearly faster
+
+	Copy      bool // the tree belongs to a ZooKeeper
+	Listening bool // clients have a way to connect
+	Stopping  bool
+}
+
+// limit returns how long the store may be silent.
+func (f Facts) limit() time.Duration { return timeouts.ForTick(f.Tick).Silence + f.Slack }
+
+// refused reports whether the store has refused connections for half a tick. Unlike silence, that is evidence.
+func (f Facts) refused() bool {
+	return f.Silence >= f.Tick/2 && errors.Is(f.Probe, store.ErrUnreachable)
+}
+
+// obstacle returns why the server cannot serve even if the store answers, or nil.
+func (f Facts) obstacle() error {
+	if f.Journal >= timeouts.ForTick(f.Tick).Stale {
+		return fmt.Errorf("the disk of the journal has not answered for %v", f.Journal.Round(time.Second))
+	}
+	return cmp.Or(f.Withheld, f.Lease)
+}
+
+// doubt returns why the server cannot vouch for its answers, or nil.
+func (f Facts) doubt() error {
+	if f.Unconfirmed > timeouts.ForTick(f.Tick).Stale {
+		return f.silent()
+	}
+	return f.obstacle()
+}
+
+func (f Facts) silent() error {
+	return &awayError{f.Unconfirmed.Truncate(time.Second), cmp.Or(f.Probe, errSilent)}
+}
+
+var errSilent = errors.New("it is slow, or does not answer")
+
+// awayError says for how long the store has been out of reach, and why.
+type awayError struct {
+	lasted time.Duration
+	cause  error
+}
+
+func (e *awayError) Error() string {
+	var worded interface{ Lasting(time.Duration) string }
+	if errors.As(e.cause, &worded) {
+		return worded.Lasting(e.lasted)
+	}
+	return fmt.Sprintf("the store has been out of reach for %s: %v", textfmt.Duration(e.lasted), e.cause)
+}
+
+func (e *awayError) Unwrap() error { return e.cause }
+
+// Duties are what the other parts of a server do in a State.
+type Duties struct {
+	Health   error // why clients get no answers now
+	Serving  error // the same for operators and load balancers, to whom a late answer is an answer
+	Admits   bool  // clients get sessions
+	ReadOnly bool  // only clients that allow read-only mode get in
+	Ages     bool  // the silence of a client counts
+	Renews   bool  // the lease is renewed
+	Relays   bool  // the other servers may hand it their writes
+	Sheds    bool  // each client is asked to leave, once
+}
+
+// Duties returns what follows from s.
+func (s State) Duties(f Facts) Duties {
+	open, patient := s.Mode == Open, f
+	if f.Unanswered <= timeouts.ForTick(f.Tick).Stale {
+		patient.Unconfirmed = 0
+	}
+	return Duties{
+		Health:   s.health(f),
+		Serving:  s.health(patient),
+		Admits:   open,
+		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
+		// A silent store admits nobody, although it may still renew leases: that needs no disk.
+		Ages:   open && f.Silence < f.Tick && f.Listening && !f.Stopping,
+		Renews: f.Silence < f.limit() && f.Withheld == nil,
+		Relays: open && !s.Aside,
+		Sheds:  s.Aside,
+	}
+}
+
+// health returns Duties.Health. A server that has stepped aside says that it is slow, so late answers are no news. If
+// it cannot answer at all, the fault is its own and not the quorum's.
+func (s State) health(f Facts) error {
+	if f.Aside == nil {
+		return cmp.Or(s.Why, f.doubt())
+	}
+	if why := cmp.Or(s.Why, f.obstacle()); why != nil {
+		return fmt.Errorf("%w, and %w", f.Aside, why)
+	}
+	return nil
 }

@@ -1,8 +1,10 @@
 package rollback
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // names has a letter for each fact, in the order of the columns below.
@@ -78,4 +80,16 @@ func fits(pattern string, has func(letter byte) bool) bool {
 		}
 	}
 	return true
+}
+
+func TestDisputants(t *testing.T) {
+	now := time.Now()
+	got := Disputants(map[string]Dispute{
+		"open":     {Loss{After: 6, Noticed: now.Add(-time.Hour)}},
+		"accepted": {Loss{After: 5, Noticed: now}},
+		"gone":     {Loss{After: 6, Noticed: now.Add(-25 * time.Hour)}},
+	}, []Loss{{After: 5}}, now)
+	if want := []string{"open"}; !slices.Equal(got, want) {
+		t.Errorf("Disputants = %q; want %q", got, want)
+	}
 }

@@ -1,6 +1,8 @@
 package conn
 
 import (
+	"encoding/json"
+
 	"github.com/hquorum/hquorum/internal/zk/proto"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -42,4 +44,30 @@ func (c *Conn) answerInquiry() {
 		}
 		c.reply(q.xid, v.Zxid(), proto.OK, proto.GetDataResponse{Data: data}.Append)
 	})
+}
+
+// tellOrigins answers a getData of proto.OriginsPath, for the servers whose znodes the client may read.
+func (c *Conn) tellOrigins(v *replica.View, h proto.RequestHeader) {
+	origins := proto.Origins{}
+	for e, arrival := range v.Arrivals() {
+		if n := v.Node(e.Path); n != nil && c.allow(n.ACL, znode.Read) {
+			origins[e.Session] = arrival.Address
+		}
+	}
+	data, _ := json.Marshal(origins) // plain data
+	c.reply(h.Xid, v.Zxid(), proto.OK, proto.GetDataResponse{Data: data}.Append)
+}
+
+// tellOwner answers a getData below proto.OwnerPrefix for the znode at p, to a client that may read that znode.
+func (c *Conn) tellOwner(v *replica.View, h proto.RequestHeader, p znode.Path) {
+	n, code := c.readable(v, p, znode.Read)
+	if n == nil {
+		c.deny(v, h, code)
+		return
+	}
+	state := proto.OwnerAbsent
+	if _, connected := c.owner(v, p, n); connected {
+		state = proto.OwnerConnected
+	}
+	c.reply(h.Xid, v.Zxid(), proto.OK, proto.GetDataResponse{Data: []byte(state), Stat: n.Stat()}.Append)
 }
