@@ -3,9 +3,13 @@ package election
 import (
 	"context"
 	"errors"
+	"path"
 	"time"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
+	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
 // cleanUp removes everything that the candidacy has created and that may still exist. The caller may repeat it until
@@ -66,4 +70,65 @@ func (c *candidacy) remove(ctx context.Context, path string, version int32) erro
 		return nil
 	}
 	return err
+}
+
+// removePredecessor deposes a predecessor before queueing, so that nobody has to wait for
+// its session.
+func (c *candidacy) removePredecessor(ctx context.Context) error {
+	return persist(ctx, func() error {
+		s, err := c.get(ctx, c.master())
+		switch {
+		case err != nil:
+			return err
+		case c.unnamed && copied(s):
+			return ErrHBase
+		}
+		_, err = c.depose(ctx, s)
+		return err
+	})
+}
+
+// depose deletes the master's znode s if it is that of an earlier process at the candidate's address
+// (blockUntilBecomingActiveMaster in HBase's ActiveMasterManager).
+func (c *candidacy) depose(ctx context.Context, s zkclient.Observation) (deposed bool, err error) {
+	if s.Stat == nil || c.mine(s) {
+		return false, nil
+	}
+	if l := leaderOf(s.Data, s.Stat); l.Err != nil || !l.Server.SameAddress(c.Server) {
+		return false, nil //nolint:nilerr // a znode that names nobody is no predecessor's
+	}
+	if may, err := c.mayReplace(ctx, s); !may {
+		return false, err
+	}
+	c.Log.Info().Str("master", c.master()).Int64("epoch", s.Stat.Czxid).Msg(
+		"deposing a previous master at the same address")
+	return true, c.remove(ctx, c.master(), s.Stat.Version)
+}
+
+// mayReplace reports whether the candidate may delete s, a znode that has its address. The session's own, of an
+// earlier campaign, would stay for ever. Another session's may belong to a living copy of the same job: only a
+// cluster's master has its address to itself.
+func (c *candidacy) mayReplace(ctx context.Context, s zkclient.Observation) (bool, error) {
+	switch {
+	case s.Stat.EphemeralOwner == c.Client.ID():
+		return true, nil
+	case c.WaitForPredecessor:
+		return false, nil
+	case c.Parent == znodepaths.Parent("") && !c.unnamed:
+		return true, nil
+	}
+	cluster, err := c.has(ctx, "hbaseid")
+	if !cluster && err == nil && c.unnamed {
+		return c.has(ctx, znodepaths.RegionServers)
+	}
+	return cluster, err
+}
+
+// has reports whether the parent has this child.
+func (c *candidacy) has(ctx context.Context, child string) (bool, error) {
+	s, err := c.get(ctx, path.Join(c.Parent, child))
+	if errors.Is(err, zk.ErrNoAuth) { // only a znode that exists has an ACL
+		return true, nil
+	}
+	return err == nil && s.Stat != nil, err
 }

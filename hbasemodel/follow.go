@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
@@ -87,4 +88,69 @@ func (f *follower) Ready(zxid int64, at time.Time) {
 	defer supervisor.Step(f.ctx)()
 	f.Sink.Ready(zxid, at)
 	f.away, f.lost = false, false
+}
+
+// Phase says whether a lookout sees its quorum. Package lookout has its values.
+type Phase string
+
+// State says whether the views of a lookout are current.
+type State struct {
+	Phase Phase `json:"phase" enum:"starting,watching,gone"`
+	// Since is when the phase began.
+	Since time.Time `json:"since"`
+	// Problem says why the quorum is away, empty if it is not. Of a moment of the past that is shown it says why
+	// little is known of it. Otherwise it says why the view is Stale, or that it is updated less often.
+	Problem string `json:"problem,omitempty"`
+	// Aside means that the phase is "gone" only because this server is slower than the others, which serve.
+	Aside bool `json:"aside,omitempty" doc:"the view is gone because this server has stepped aside; the others serve"`
+	// Stale means that some of the view is missing or old for a reason within hquorum, such as a failed part.
+	Stale bool `json:"stale,omitempty" doc:"some of the view is missing or old, and problem says why"`
+	// Hidden tells a visitor that something about the clusters is left out, and how to see it.
+	Hidden string `json:"hidden,omitempty" doc:"says that protected names and data are left out, and how to see them"`
+}
+
+// Outage is a period for which a source has no data.
+type Outage struct {
+	From time.Time `json:"from"`
+	// Until is zero if the end is not known.
+	Until time.Time `json:"until,omitzero"`
+	// Unwritten means that the quorum served clients, but the history was not written.
+	Unwritten bool `json:"unwritten,omitempty"`
+	// Skipped means that the history has the period, but it was too large to replay.
+	Skipped bool `json:"skipped,omitempty"`
+}
+
+// Has reports whether a time is within the outage. The zero Outage contains no time.
+func (o Outage) Has(at time.Time) bool {
+	return !o.From.IsZero() && at.After(o.From) && (o.Until.IsZero() || at.Before(o.Until))
+}
+
+// OutageSink is a Sink that also receives outages, each before the changes that followed it.
+type OutageSink interface {
+	Sink
+	Outage(o Outage)
+}
+
+var _ OutageSink = (*Model)(nil)
+
+// Note describes the outage in a sentence.
+func (o Outage) Note() string {
+	if o.Until.IsZero() {
+		return "hquorum was stopped"
+	}
+	lasted := textfmt.Duration(o.Until.Sub(o.From))
+	if o.Skipped {
+		return "what happened in the next " + lasted + " is left out: too much was written; ask for an earlier moment"
+	}
+	if o.Unwritten {
+		return "for " + lasted + " the history could not be written: what was changed meanwhile is not known"
+	}
+	return "hquorum was down for " + lasted
+}
+
+// Outage implements OutageSink. It logs an event for each cluster.
+func (m *Model) Outage(o Outage) {
+	for _, c := range m.Clusters() {
+		m.Report(Event{Kind: OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()})
+	}
 }

@@ -110,7 +110,8 @@ func (h *history) latest() []*Leaver {
 		return h.sorted
 	}
 	h.sorted = slices.SortedFunc(maps.Values(h.departures), func(b, a *Leaver) int {
-		return cmp.Or(a.Left.Compare(b.Left), cmp.Compare(a.Path, b.Path), cmp.Compare(a.Session, b.Session), a.Since.Compare(b.Since))
+		return cmp.Or(a.Left.Compare(b.Left), cmp.Compare(a.Path, b.Path), cmp.Compare(a.Session, b.Session),
+			a.Since.Compare(b.Since))
 	})
 	kept, masters := h.sorted[:0], 0
 	for i, l := range h.sorted {

@@ -1,5 +1,3 @@
-// Package lookup holds what the packages locate, catalog and atlas share: a model of the quorum, which may be
-// unreachable, a way to call HBase servers, which may not answer, and the rule for which of them get a Kerberos login.
 package hbaseclient
 
 import (
@@ -7,8 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/zksource"
+	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
 // ErrQuorum means that the quorum is unreachable.
@@ -63,4 +67,49 @@ func (q *Quorum) Tried(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", cmp.Or(q.Unseen(), ErrQuorum), ctx.Err())
 	}
+}
+
+// Follow returns a Quorum that follows source in a goroutine of group, until ctx ends.
+func Follow(
+	ctx context.Context, group *supervisor.Group, source hbasemodel.Source, parent string, log zerolog.Logger,
+) *Quorum {
+	if remote, is := source.(*zksource.Source); is {
+		source = remote.WithoutQueues()
+	}
+	first, done := context.WithCancel(ctx)
+	f := &follower{Model: hbasemodel.New(hbasemodel.Options{Parents: []string{parent}}), tried: done}
+	f.fault.Store(&errUnseen)
+	follow := func(ctx context.Context) {
+		defer f.fault.Store(&errUnseen)
+		hbasemodel.Follow(ctx, source, f, func(why error, began bool) {
+			f.fault.Store(&why)
+			f.tried()
+			if began {
+				log.Warn().Err(why).Msg("the quorum is away")
+			}
+		})
+	}
+	group.Go(ctx, func() { supervisor.New(log).Part("model").Run(ctx, follow) })
+	return &Quorum{Model: f.Model, Away: f.away, tried: first.Done()}
+}
+
+// follower is a model that knows why it is not up to date.
+type follower struct {
+	*hbasemodel.Model
+	fault atomic.Pointer[error] // nil while the model is up to date
+	tried func()
+}
+
+// Ready implements hbasemodel.Sink.
+func (f *follower) Ready(zxid int64, at time.Time) {
+	f.Model.Ready(zxid, at)
+	f.fault.Store(nil)
+	f.tried()
+}
+
+func (f *follower) away() error {
+	if fault := f.fault.Load(); fault != nil {
+		return *fault
+	}
+	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -15,12 +17,26 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/jcmturner/gokrb5/v8/gssapi"
 
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/kerberos"
 )
+
+// This file reads pages from the web ports of HBase's servers, over HTTP or HTTPS, and with SPNEGO if they require it.
+// A WebClient promises that
+//   - it connects only to the address that it is given, through no proxy, and follows no redirect;
+//   - a request is bounded in time and size, and leaves no connection or goroutine behind;
+//   - it verifies certificates, and logs in only where a call to HBase with the same protection could;
+//   - its errors contain neither credentials nor any part of a page.
+//
+// The caller chooses the address, with dialer.AllowedAddresses. A WebClient is safe for concurrent use.
+//
+// The source of truth is HBase's InfoServer, Hadoop's KerberosAuthenticationHandler, and RFCs 4178 and 4559.
 
 const (
 	// WebTimeout bounds a whole call of Get.
@@ -67,7 +83,9 @@ func NewWebClient(o hbaserpc.Options) *WebClient {
 
 // Get requests a page, and passes it to read, which gets an error after maxBytes. The error matches
 // hbaserpc.ErrAuthentication if a certificate or the login is the obstacle.
-func (c *WebClient) Get(ctx context.Context, at WebPort, path string, maxBytes int64, read func(io.Reader) error) error {
+func (c *WebClient) Get(
+	ctx context.Context, at WebPort, path string, maxBytes int64, read func(io.Reader) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, WebTimeout)
 	defer cancel()
 	r := request{at: at, path: path, maxBytes: maxBytes, read: read, https: c.https.Load(), spnego: c.spnego.Load()}
@@ -176,4 +194,67 @@ func explain(err error) error {
 		return fmt.Errorf("%w: the web port: %w", hbaserpc.ErrAuthentication, op)
 	}
 	return errProtocol
+}
+
+const negotiate = "Negotiate"
+
+// offer is SPNEGO's first token (RFC 4178, 4.2.1).
+type offer struct {
+	SPNEGO asn1.ObjectIdentifier
+	Init   struct {
+		Mechanisms []asn1.ObjectIdentifier `asn1:"explicit,tag:0"`
+		Token      []byte                  `asn1:"explicit,tag:2"`
+	} `asn1:"explicit,tag:0"`
+}
+
+// logIn adds a ticket for HTTP/host to a request. Its receiver could pass it on to any web port of that host, so the
+// certificate or the address must show that the receiver is that host.
+func (c *WebClient) logIn(get *http.Request, at WebPort, https bool) (*kerberos.Exchange, error) {
+	if at.Guessed && !https {
+		return nil, errors.New("the server's name does not resolve to its address, so a login needs hbase.ssl.enabled")
+	}
+	if c.o.MayLogIn != nil {
+		if err := c.o.MayLogIn(https); err != nil {
+			return nil, err
+		}
+	}
+	own, err := c.openCredentials()
+	if err != nil {
+		return nil, err
+	}
+	host := strings.ToLower(at.Host)
+	if _, realm, found := strings.Cut(c.o.Principal, "@"); found {
+		host += "@" + realm
+	}
+	login, err := own.Begin(get.Context(), "HTTP", host)
+	if err != nil {
+		return nil, err
+	}
+	o := offer{SPNEGO: asn1.ObjectIdentifier(gssapi.OIDSPNEGO.OID())}
+	o.Init.Mechanisms = []asn1.ObjectIdentifier{asn1.ObjectIdentifier(gssapi.OIDKRB5.OID())}
+	o.Init.Token, _, err = login.Step(nil)
+	if err != nil {
+		return nil, err
+	}
+	token, err := asn1.MarshalWithParams(o, "application,tag:0")
+	if err != nil {
+		return nil, err
+	}
+	get.Header.Set("Authorization", negotiate+" "+base64.StdEncoding.EncodeToString(token))
+	return login, nil
+}
+
+// openCredentials keeps the credentials open, because they cache the tickets.
+func (c *WebClient) openCredentials() (*kerberos.Client, error) {
+	if c.o.Credentials == nil {
+		return nil, kerberos.ErrNoCredentials
+	}
+	if c.credentials.Load() == nil {
+		own, err := c.o.Credentials()
+		if err != nil {
+			return nil, err
+		}
+		c.credentials.CompareAndSwap(nil, own)
+	}
+	return c.credentials.Load(), nil
 }

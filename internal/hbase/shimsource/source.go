@@ -1,6 +1,7 @@
 package shimsource
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/internal/zkserver/tree"
+	"github.com/hquorum/hquorum/internal/zkserver/watch"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -112,4 +114,28 @@ func translated(path znode.Path, n *tree.Node) hbasemodel.Znode {
 			Version: stat.Version, EphemeralOwner: int64(stat.EphemeralOwner), NumChildren: stat.NumChildren,
 		},
 	}
+}
+
+var watchKinds = map[watch.Kind]string{
+	watch.Data: "data", watch.Children: "children", watch.Persistent: "persistent", watch.Recursive: "recursive",
+}
+
+// ListWatches implements sourceapi.WatchLister.
+func (s *Source) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+	if err := cmp.Or(f.Validate(), s.health(ctx)); err != nil {
+		return hbasemodel.WatchList{}, err
+	}
+	var sessions []znode.SessionID
+	for _, id := range f.Sessions {
+		sessions = append(sessions, znode.SessionID(id))
+	}
+	var all []hbasemodel.Watch
+	for _, w := range s.server.ListWatches(sessions, znode.Path(f.Path)) {
+		row := hbasemodel.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
+		for _, k := range w.Kinds {
+			row.Kinds = append(row.Kinds, watchKinds[k])
+		}
+		all = append(all, row)
+	}
+	return hbasemodel.WatchList{Rows: all}, nil
 }

@@ -1,3 +1,4 @@
-// Package chronicle defines what a quorum with a history tells a lookout about its past: the changes of znodes, and how
-// busy it was. Package internal/monitor/replay implements it.
+// Package sourceapi defines the optional interfaces of an hbasemodel.Quorum, which the monitor discovers by type
+// assertion: the history of znodes, the authors of transactions, outages, past load, clients' failed attempts, and the
+// list of watches. The packages replay, shimsource and zksource each implement some of them.
 package sourceapi

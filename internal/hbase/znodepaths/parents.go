@@ -1,4 +1,4 @@
-// Package root tells where in a quorum HBase clusters are.
+// Package znodepaths finds the HBase clusters in a quorum, and recognizes the paths and names of their servers' znodes.
 //
 // A cluster lives below one znode, its zookeeper.znode.parent: /hbase, unless it
 // was set up otherwise. Everything here is a pure function. The truth is HBase's

@@ -1,6 +1,3 @@
-// Package servername says which names HBase's master accepts below the znode rs. These are more than region servers
-// write, which is all that payload.ParseServerName reads. The source of truth is HBase's ServerName.parseServerName.
-// It is safe for concurrent use.
 package znodepaths
 
 import (
@@ -12,7 +9,9 @@ import (
 // forms matches host,port,startcode and host:port.
 var forms = regexp.MustCompile(`^[^,]+,(\d+),(\d+)$|^(?:[^:\[]*|\[.*:.*]):(\d+)$`)
 
-// IsServerName reports whether HBase parses a name without an exception.
+// IsServerName reports whether HBase's master accepts name below the znode rs, that is, whether HBase's
+// ServerName.parseServerName parses it without an exception. That allows more forms than region servers write, which
+// are all that payload.ParseServerName accepts.
 func IsServerName(name string) bool {
 	parts := forms.FindStringSubmatch(name)
 	if parts == nil {

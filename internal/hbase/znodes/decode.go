@@ -1,10 +1,13 @@
 package znodes
 
 import (
+	"encoding/json"
+	"strconv"
 	"strings"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/codec"
+	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
 // Value is a znode's data, decoded as far as they can be.
@@ -74,4 +77,116 @@ func (v Value) Summary() string {
 		s += ", with " + describe(v.Body)
 	}
 	return s
+}
+
+// MarshalJSON shows all of a value but its body: kind, name, form, framed, writer,
+// length, summary, message and problem, the error's text. It shows no secrets.
+func (v Value) MarshalJSON() ([]byte, error) {
+	shown := struct {
+		Kind    Kind            `json:"kind"`
+		Name    string          `json:"name"`
+		Form    payload.Form    `json:"form"`
+		Framed  bool            `json:"framed"`
+		Writer  string          `json:"writer,omitempty"`
+		Length  int             `json:"length"`
+		Summary string          `json:"summary"`
+		Message payload.Message `json:"message,omitempty"`
+		Problem string          `json:"problem,omitempty"`
+	}{v.Kind, v.Name, v.Form, v.Framed, v.Writer, v.Length, v.Summary(), v.Message, ""}
+	if v.Err != nil {
+		shown.Problem = v.Err.Error()
+	}
+	return json.Marshal(shown)
+}
+
+// decodeFilled is decodePBUF for what HBase makes empty, and then fills.
+func decodeFilled[M any, P codec.Proto[M], T any](body []byte, convert func(P) T) (T, payload.Form, error) {
+	x, form, err := decodePBUF(body, convert)
+	if len(body) == 0 {
+		err = nil
+	}
+	return x, form, err
+}
+
+// decodePBUF reads a message that HBase always writes after "PBUF".
+func decodePBUF[M any, P codec.Proto[M], T any](body []byte, convert func(P) T) (x T, form payload.Form, err error) {
+	b, ok := codec.CutMagic(body)
+	switch {
+	case len(body) == 0:
+		return x, formOf(body), payload.ErrNoPayload
+	case !ok:
+		return x, payload.FormUnknown, payload.ErrNoMagic
+	}
+	x, err = codec.Unmarshal(b, convert)
+	return x, payload.FormPBUF, err
+}
+
+func formOf(body []byte) payload.Form { return payload.Frame{Body: body}.Form() }
+
+func serverName(p *pb.ServerName) payload.ServerName {
+	if p == nil {
+		return payload.ServerName{}
+	}
+	host := strings.ToLower(p.GetHostName())
+	return payload.ServerName{Host: host, Port: uint16(p.GetPort()), StartCode: int64(p.GetStartCode())}
+}
+
+func tableName(p *pb.TableName) payload.TableName {
+	return payload.TableName{Namespace: string(p.GetNamespace()), Qualifier: string(p.GetQualifier())}
+}
+
+func pair(p *pb.NameStringPair) payload.Pair {
+	return payload.Pair{Name: p.GetName(), Value: p.GetValue(), Unknown: codec.Unknown(p)}
+}
+
+func text(b []byte) string { return string(b) }
+
+// describe says what bytes look like that were not decoded. It shows text, and
+// of anything else only how much there is.
+func describe(body []byte) string {
+	switch formOf(body) {
+	case payload.FormNull:
+		return "null"
+	case payload.FormEmpty:
+		return "empty"
+	case payload.FormPBUF:
+		return "PBUF and " + countOf(len(body)-len(codec.Magic), "byte", "bytes") + " of protobuf"
+	case payload.FormText:
+		return `text "` + codec.Clean(string(body)) + `"`
+	}
+	return countOf(len(body), "byte", "bytes") + " of binary"
+}
+
+func countOf(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return strconv.Itoa(n) + " " + many
+}
+
+func onOff(on bool) string {
+	if on {
+		return "on"
+	}
+	return "off"
+}
+
+// UnmarshalText reads a name, or a number.
+func (m *RecoveryMode) UnmarshalText(text []byte) error {
+	return codec.ParseEnum(m, "mode of recovery", recoveryModeNames, text)
+}
+
+// UnmarshalText reads a name, or a number.
+func (t *SnapshotType) UnmarshalText(text []byte) error {
+	return codec.ParseEnum(t, "type of a snapshot", snapshotTypeNames, text)
+}
+
+// UnmarshalText reads a name, or a number.
+func (s *GrantScope) UnmarshalText(text []byte) error {
+	return codec.ParseEnum(s, "scope of a grant", grantScopeNames, text)
+}
+
+// UnmarshalText reads a name, or a number.
+func (a *Action) UnmarshalText(text []byte) error {
+	return codec.ParseEnum(a, "action", actionNames, text)
 }

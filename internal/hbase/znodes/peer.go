@@ -47,3 +47,67 @@ func bytesPair(p *pb.BytesBytesPair) payload.BytesPair { return payload.BytesPai
 func tableFamilies(p *pb.TableCF) payload.TableFamilies {
 	return payload.TableFamilies{tableName(p.TableName), codec.Each(p.Families, text)}
 }
+
+// ReplicationState is the data of replication/peers/*/peer-state, 1.x to 3.x:
+// the message of that name (ZKReplicationPeerStorage).
+type ReplicationState struct {
+	State   payload.PeerState `json:"state"`
+	Unknown payload.Bytes     `json:"unknown,omitempty"`
+}
+
+// DecodeReplicationState reads a body.
+func DecodeReplicationState(body []byte) (ReplicationState, payload.Form, error) {
+	return decodePBUF(body, func(p *pb.ReplicationState) ReplicationState {
+		return ReplicationState{payload.PeerState(p.GetState()), codec.Unknown(p)}
+	})
+}
+
+// AppendBody implements Encodable.
+func (r ReplicationState) AppendBody(dst []byte) []byte {
+	return codec.AppendPBUF(dst, &pb.ReplicationState{State: new(int32(r.State))}, r.Unknown)
+}
+
+// Summary implements Message.
+func (r ReplicationState) Summary() string { return r.State.String() }
+
+// SyncReplicationState is the data of replication/peers/*/sync-rep-state and
+// new-sync-rep-state, 3.x: the message of that name.
+type SyncReplicationState struct {
+	State   payload.SyncState `json:"state"`
+	Unknown payload.Bytes     `json:"unknown,omitempty"`
+}
+
+// DecodeSyncReplicationState reads a body.
+func DecodeSyncReplicationState(body []byte) (SyncReplicationState, payload.Form, error) {
+	return decodePBUF(body, func(p *pb.SyncReplicationState) SyncReplicationState {
+		return SyncReplicationState{payload.SyncState(p.GetState()), codec.Unknown(p)}
+	})
+}
+
+// Summary implements Message.
+func (r SyncReplicationState) Summary() string { return r.State.String() }
+
+// PeerTables is the data of replication/peers/*/tableCFs, 1.x: text like
+// "t1:cf1,cf2;ns:t2". It is kept as it is written.
+type PeerTables struct {
+	Text string `json:"text"`
+}
+
+// DecodePeerTables reads a body.
+func DecodePeerTables(body []byte) (PeerTables, payload.Form, error) {
+	switch {
+	case len(body) == 0:
+		return PeerTables{}, formOf(body), nil
+	case !codec.IsText(body):
+		return PeerTables{}, payload.FormUnknown, payload.ErrMalformed
+	}
+	return PeerTables{Text: string(body)}, payload.FormText, nil
+}
+
+// Summary implements Message.
+func (p PeerTables) Summary() string {
+	if p.Text == "" {
+		return "every table"
+	}
+	return codec.Clean(p.Text)
+}

@@ -1,8 +1,3 @@
-// Package salt marks the znodes of package election's candidates, so that the doctor can tell them from those of
-// HBase's masters.
-//
-// HBase puts eight random bytes into the header of a znode's data, and no reader interprets them (ZKMetadata). A
-// candidate's begin with four fixed bytes. In all else its data is that of a Java master.
 package znodes
 
 import (
@@ -11,6 +6,12 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
+
+// This file marks the znodes of package election's candidates, so that the doctor can distinguish them from the znodes
+// of HBase's masters.
+//
+// HBase puts eight random bytes, the salt, into the header of a znode's data, and no reader interprets them
+// (ZKMetadata). A candidate's salt begins with four fixed bytes. Otherwise its data is the same as a Java master's.
 
 const mark = "hqGo"
 

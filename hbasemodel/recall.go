@@ -1,0 +1,62 @@
+package hbasemodel
+
+import (
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+)
+
+// lasting reports whether the views show how long znodes of a kind have had their current value.
+func lasting(kind znodes.Kind) bool {
+	switch kind {
+	case znodes.KindMeta, znodes.KindTable:
+		return true
+	}
+	return false
+}
+
+// keepSince copies before.since to n if the znode's value has not changed.
+func (n *node) keepSince(before *node) {
+	if before != nil && lasting(n.kind) && before.origin.Czxid == n.origin.Czxid &&
+		valueOf(before) == valueOf(n) && before.since.Before(n.since) {
+		n.since = before.since
+	}
+}
+
+// Recall imports what a model of the same quorum knew at an earlier time: its events, and how long tables and
+// hbase:meta have been in their states. Subscribers do not receive those events.
+func (m *Model) Recall(earlier *Model) {
+	events := earlier.Events(0, len(m.log.ring)).Events
+	known := earlier.lastingNodes()
+	m.recallEnds(earlier)
+	m.recallSecrets(earlier)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for parent, c := range m.clusters {
+		for rel, before := range known[parent] {
+			if n := c.nodes[rel]; n != nil {
+				next := *n
+				next.keepSince(before)
+				c.set(rel, &next)
+			}
+		}
+	}
+	slices.SortStableFunc(events, func(a, b Event) int { return a.Time.Compare(b.Time) })
+	m.log.prepend(events)
+}
+
+// lastingNodes returns the znodes of lasting kinds, by cluster and path.
+func (m *Model) lastingNodes() map[string]map[string]*node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := map[string]map[string]*node{}
+	for parent, c := range m.clusters {
+		all[parent] = map[string]*node{}
+		for rel, n := range c.nodes {
+			if lasting(n.kind) {
+				all[parent][rel] = n
+			}
+		}
+	}
+	return all
+}

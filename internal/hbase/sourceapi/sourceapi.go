@@ -1,0 +1,112 @@
+package sourceapi
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
+)
+
+// Historian is a hbasemodel.Quorum that keeps a history of changes.
+type Historian interface {
+	// Changes calls each for every matching change, in chronological order. It returns the time from which the history
+	// is complete, which is of.Since or later.
+	Changes(ctx context.Context, of Changed, each func(Change)) (since time.Time, err error)
+	// Was sends the clusters' state at a time to sink, from Reset to Ready.
+	Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) error
+}
+
+// Changed selects changes.
+type Changed struct {
+	// Path is the znode's path. Below includes its subtree.
+	Path  string
+	Below bool
+	// Since is the time of the earliest changes to return.
+	Since time.Time
+}
+
+// Change is what a transaction did to a znode.
+type Change struct {
+	Kind hbasemodel.ChangeKind
+	Time time.Time
+	Zxid int64
+	// Session is the session that requested the change, or 0 if the quorum made it by itself.
+	Session hbasemodel.SessionID
+	// Address is the client's host:port, and User is its authenticated identity, such as digest:joe. They are empty if
+	// the quorum does not record them.
+	Address, User string
+	// Before and After are the znode's states. Before is nil for a creation, and After for a deletion.
+	Before, After *hbasemodel.Znode
+	// Unlisted means that a client without a login could not list one of the znode's ancestors at that time.
+	Unlisted bool
+	// Owned is the client's ephemeral znode in HBase, such as rs/…, or nil if it had none.
+	Owned *hbasemodel.Znode
+	// Cause says why an ephemeral znode was deleted.
+	Cause hbasemodel.Cause
+	// Crashed means that the session expired because its process had died.
+	Crashed bool
+}
+
+// Attributor is a Source that knows the authors of its recent transactions.
+type Attributor interface {
+	Author(zxid int64) (hbasemodel.Author, bool)
+}
+
+// Outages is a Historian that knows the gaps in its history.
+type Outages interface {
+	// Outages returns the outages from since up to the moment that is shown.
+	Outages(since time.Time) ([]hbasemodel.Outage, error)
+}
+
+// Load describes the work and the troubles of one server of the quorum, for up to a minute from At.
+type Load struct {
+	At time.Time
+	// Requests is the number of requests per second, and Slow is the number of slow ones among them.
+	Requests, Slow float64
+	// SlowWrites counts the writes that took the quorum's store half a second or longer.
+	SlowWrites int64
+	// Leaders counts the changes of the store's leader. It is -1 if that is not known.
+	Leaders int64
+	// Refused counts the connections that a connection limit refused.
+	Refused int64
+	// Away is how long the server served no clients.
+	Away time.Duration
+}
+
+// Loads is a Historian that knows how busy the quorum was.
+type Loads interface {
+	// Loads returns the loads from since up to the moment that is shown, the oldest first.
+	Loads(since time.Time) ([]Load, error)
+}
+
+// TrafficRecorder is a hbasemodel.Quorum that records what clients did in vain.
+type TrafficRecorder interface {
+	hbasemodel.Quorum
+	// Traffic returns those records. The error matches hbasemodel.ErrNotTold if they are not known.
+	Traffic(ctx context.Context) (*hbasemodel.Traffic, error)
+}
+
+// CompareWatches orders watches by path, and then by session.
+func CompareWatches(a, b hbasemodel.Watch) int {
+	return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(uint64(a.Session), uint64(b.Session)))
+}
+
+// WatchLister is a quorum that lists the watches of its clients.
+type WatchLister interface {
+	ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error)
+}
+
+// ListWatches returns the watches of q's clients. If q can only count them, and there are any, the error matches
+// hbasemodel.ErrNotTold.
+func ListWatches(ctx context.Context, q hbasemodel.Quorum, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+	if lister, is := q.(WatchLister); is {
+		return lister.ListWatches(ctx, f)
+	}
+	counts, err := q.Watches(ctx)
+	if err == nil && counts.Total > 0 {
+		err = hbasemodel.ErrNotTold
+	}
+	return hbasemodel.WatchList{DataOnly: true}, err
+}

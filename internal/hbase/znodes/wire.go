@@ -1,3 +1,0 @@
-package znodes
-
-func text(b []byte) string { return string(b) }
