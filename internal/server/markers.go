@@ -9,10 +9,18 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/backend"
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/config"
+	"github.com/hquorum/hquorum/internal/etcd/datadir"
+	"github.com/hquorum/hquorum/internal/migrate"
 	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/internal/zkserver/replica"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -75,4 +83,102 @@ func overwrite(name string, text []byte) error {
 	}
 	_, err = file.Write(text)
 	return errors.Join(err, file.Close())
+}
+
+// Survive makes the stopped member in dir a quorum of its own. Clients may have seen zxids of the lost members, so
+// the next start ends their sessions and raises the zxids by a day, as with --restored.
+func Survive(ctx context.Context, dir string) (err error) {
+	if err := backend.Survive(ctx, backend.EmbeddedConfig{Dir: dir, Log: zerolog.Nop()}); err != nil {
+		return err
+	}
+	release, err := datadir.Lock(dir) // which gives root's new files to the directory's owner
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, release()) }()
+	f, err := readZxidFile(config.Options{DataDir: dir})
+	if err != nil {
+		return err
+	}
+	return disk.Replace(f.path, zxidText(replica.NextZxid(f.zxid, time.Now())+replica.ZxidsPerDay))
+}
+
+// leftFile is the path of a marker file next to the embedded etcd's directory. The file exists while the quorum has
+// handed its tree back to a ZooKeeper. It keeps a server that starts then, for example after a reboot, from holding
+// that ZooKeeper's port while it loads its data.
+type leftFile string
+
+func leftFileOf(o config.Options) leftFile {
+	if !o.Embedded() {
+		return ""
+	}
+	return leftFile(filepath.Join(o.DataDir, "LEFT"))
+}
+
+func (f leftFile) exists() bool {
+	_, err := os.Stat(string(f))
+	return f != "" && err == nil
+}
+
+const leftText = "This quorum has gone back to a ZooKeeper (hquorum leave). hquorum status says what to do.\n"
+
+// follow keeps the file up to date until ctx ends.
+func (f leftFile) follow(ctx context.Context, server *zkserver.Server) error {
+	if f == "" {
+		return nil
+	}
+	eachSecond(ctx, func() { f.set(server.Left()) })
+	return nil
+}
+
+// set creates or deletes the file. It ignores errors: without the file, a starting server merely holds the ports for
+// a moment.
+func (f leftFile) set(left bool) {
+	switch there := f.exists(); {
+	case left && !there:
+		_ = disk.Replace(string(f), []byte(leftText))
+	case !left && there:
+		_ = os.Remove(string(f))
+	}
+}
+
+// serveLater waits until no ZooKeeper serves the tree any more, and then opens the client ports.
+func serveLater(ctx context.Context, h migrate.Host, log zerolog.Logger) error {
+	if s := h.Stage(ctx); s.State != migrate.Settled && s.State != migrate.Moved {
+		log.Warn().Msg(s.String())
+	}
+	h.Open(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the address") })
+	return nil
+}
+
+// restoringFile returns the path of a marker file that exists while a restore fills a new data directory. The restore
+// also records in etcd that it has begun, but etcd takes a moment to start. If the restore is killed before that, the
+// file keeps a server from founding an empty quorum there.
+func restoringFile(o config.Options) string { return filepath.Join(o.DataDir, "RESTORING") }
+
+// BeginRestore keeps servers from founding a quorum in the data directory until EndRestore is called. It ignores
+// errors, because the restore runs into the same ones and explains them.
+func BeginRestore(o config.Options) {
+	if !o.RequireData && o.CheckDir() == nil && disk.MakeDir(o.DataDir) == nil {
+		_ = disk.Replace(restoringFile(o), []byte("A restore has begun here. If it was interrupted, run it again.\n"))
+	}
+}
+
+// EndRestore records that the data directory contains the restored tree.
+func EndRestore(o config.Options) {
+	_ = os.Remove(restoringFile(o)) // the file is harmless once there is a tree
+}
+
+func restoreBegun(o config.Options) bool {
+	_, err := os.Stat(restoringFile(o))
+	return o.Embedded() && err == nil
+}
+
+// eachSecond calls f every second until ctx ends, and then one last time.
+func eachSecond(ctx context.Context, f func()) {
+	for ctx.Err() == nil {
+		f()
+		_ = timeouts.Sleep(ctx, time.Second) // the loop ends with ctx
+	}
+	f()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"strings"
 	"time"
@@ -13,12 +14,15 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/api"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/hbase/shimsource"
+	"github.com/hquorum/hquorum/internal/hbaseclient"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/monitor/probe"
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/web/dashboard"
@@ -26,6 +30,7 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
 	front "github.com/hquorum/hquorum/lookout"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 // Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
@@ -207,4 +212,68 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 		return err
 	}
 	return nil
+}
+
+// Checks configures the health checks that a Site runs against HBase's servers in the background.
+type Checks struct {
+	// On enables the checks.
+	On bool
+	// Counters is that of probe.Options.
+	Counters bool
+	// Networks lists the networks in which a server may be called even though its connection to the quorum comes from
+	// another address.
+	Networks []netip.Prefix
+	// Server is the hquorum server in this process. It is nil if the Site shows another quorum.
+	Server *zkserver.Server
+}
+
+// inquiry returns how the Site calls HBase's servers.
+func (o Options) inquiry() monitor.HBaseOptions {
+	c := o.Checks
+	hbase := monitor.HBaseOptions{RPC: o.HBase, Named: o.Named, Counters: c.Counters, Networks: c.Networks, Log: o.Log}
+	if c.Server != nil {
+		hbase.Member = &monitor.ProbingMember{Board: c.Server.Notes(), Origins: c.origins}
+	}
+	return hbase
+}
+
+func (c Checks) origins() map[hbasemodel.SessionID]string {
+	all := map[hbasemodel.SessionID]string{}
+	for id, address := range c.Server.Origins() {
+		all[hbasemodel.SessionID(id)] = address
+	}
+	return all
+}
+
+// explainExits asks HBase's masters why region servers have exited, until ctx ends. It needs Checks.Server.
+func explainExits(ctx context.Context, o Options) {
+	l, server, hbase := o.Lookout, o.Checks.Server, o.inquiry()
+	probe.WatchAborts(ctx, probe.AbortOptions{
+		Model: l.Model(),
+		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {
+			var all []zkserver.Departure
+			for _, d := range exits {
+				all = append(all, zkserver.Departure{
+					Session: znode.SessionID(d.Session), Since: d.Since,
+					Exit: string(d.Exit), AbortReason: d.AbortReason,
+				})
+			}
+			return server.RecordExits(ctx, all)
+		},
+		Ahead: func() (n int) {
+			for id := range server.Notes().Peers("") {
+				if id < server.Notes().ID() {
+					n++
+				}
+			}
+			return n
+		},
+		Origins:  func(ctx context.Context) map[hbasemodel.SessionID]netip.Addr { return hbase.Origins(ctx, l) },
+		Networks: o.Checks.Networks,
+		Resolve:  net.DefaultResolver.LookupNetIP,
+		Credentials: func(parent string) hbaserpc.Options {
+			return hbaseclient.Trust{Model: l.Model(), Named: o.Named}.Options(o.HBase, parent)
+		},
+		Log: o.Log.With().Str("part", "checks").Logger(),
+	})
 }

@@ -1,12 +1,18 @@
 package peerstatus
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
+	"github.com/hquorum/hquorum/internal/storage/memstore"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/zkserver"
+	"github.com/hquorum/hquorum/shim/znode"
 )
 
 var ownDigest = record.Digest{Zxid: 10, Sum: 1}
@@ -62,6 +68,25 @@ func TestClockAhead(t *testing.T) {
 	for clock, want := range map[int64]time.Duration{11: 0, 20: 8 * time.Second, 5: -5 * time.Second} {
 		if got := (&report{Clock: at(clock)}).ahead(at(10), at(12)); got != want {
 			t.Errorf("a clock that shows %d between 10 and 12 is %v ahead; want %v", clock, got, want)
+		}
+	}
+}
+
+// A testimony without the asker's digest is an objection, so a member that lags must get none.
+func TestLaggingMemberGetsNoTestimony(t *testing.T) {
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	c, last := Collector{o: Options{Server: server}}, server.Zxid()
+	for zxid, want := range map[znode.Zxid]int{
+		last - 100: http.StatusServiceUnavailable, last: http.StatusOK, last + 100: http.StatusOK,
+	} {
+		answer := httptest.NewRecorder()
+		c.testify(answer, httptest.NewRequest(http.MethodGet, fmt.Sprintf("%s?zxid=%d", treePath, int64(zxid)), nil))
+		if answer.Code != want {
+			t.Errorf("a member that is %d ahead gets status %d; want %d", int64(zxid-last), answer.Code, want)
 		}
 	}
 }

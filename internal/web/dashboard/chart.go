@@ -3,13 +3,18 @@ package dashboard
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
+	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
@@ -243,4 +248,161 @@ func ticks(c *chart) (all []tick) {
 		all = append(all, tick{c.x(at) / laneWidth * 100, at.Format(form)})
 	}
 	return all
+}
+
+// spans are the preset lengths of the chart, by the value of the parameter span.
+var spans = map[string]time.Duration{"hour": time.Hour, "day": 24 * time.Hour, "week": maxWindow}
+
+const minWindow, maxWindow = 10 * time.Second, 7 * 24 * time.Hour
+
+// frame sets the chart's time range. The parameters from and to take precedence. Without them the span ends now, or is
+// centred on the moment that is shown if that is earlier. end is the latest time that can be shown.
+func (v *pageView) frame(c *chart, end time.Time) {
+	from, wrongFrom := strconv.ParseInt(v.Ask("from"), 10, 64)
+	to, wrongTo := strconv.ParseInt(v.Ask("to"), 10, 64)
+	if wrongFrom == nil && wrongTo == nil && 0 < from && from < to && from < end.Unix() {
+		c.To = time.Unix(min(to, end.Unix()), 0)
+		c.From = c.To.Add(-min(max(c.To.Sub(time.Unix(from, 0)), minWindow), maxWindow))
+		c.Latest = c.To.Equal(end)
+		return
+	}
+	if c.Span = v.Ask("span"); spans[c.Span] == 0 {
+		c.Span = "day"
+	}
+	length := spans[c.Span]
+	c.To = end
+	if c.Latest = !c.At.Before(end.Add(-length)); !c.Latest {
+		c.To = c.At.Truncate(time.Minute).Add(length / 2)
+	}
+	c.From = c.To.Add(-length)
+}
+
+// zoom returns a link to the chart with its length multiplied by factor, around the moment that is shown if that
+// is in the chart. end is as for frame.
+func (v *pageView) zoom(c *chart, factor float64, end time.Time) string {
+	length := min(max(time.Duration(float64(c.To.Sub(c.From))*factor), minWindow), maxWindow)
+	middle := c.At
+	if middle.Before(c.From) || middle.After(c.To) {
+		middle = c.From.Add(c.To.Sub(c.From) / 2)
+	}
+	to := middle.Add(length / 2)
+	if to.After(end) {
+		to = end
+	}
+	return v.To("timeline", "from", to.Add(-length).Unix(), "to", to.Unix())
+}
+
+// mark is a symbol in the chart for events that happened at about the same time.
+type mark struct {
+	Percent float64
+	At      time.Time // the time of the first event
+	Tone    apitypes.Tone
+	Words   string
+}
+
+const (
+	// maxMarks is how many marks fit across the chart.
+	maxMarks = 100
+	// maxMarkEvents is how many events a mark describes. It only counts the rest.
+	maxMarkEvents = 3
+)
+
+// marks returns the chart's marks for events that are sorted by time.
+func marks(c *chart, all []apitypes.DescribedEvent) (marks []mark) {
+	all = slices.DeleteFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.Before(c.From) || h.Time.After(c.To) })
+	for len(all) > 0 {
+		until := all[0].Time.Add(c.To.Sub(c.From) / maxMarks)
+		count := slices.IndexFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.After(until) })
+		if count < 0 {
+			count = len(all)
+		}
+		marks = append(marks, newMark(c, all[:count]))
+		all = all[count:]
+	}
+	return marks
+}
+
+func newMark(c *chart, together []apitypes.DescribedEvent) mark {
+	m := mark{Percent: c.x(together[0].Time) / laneWidth * 100, At: together[0].Time, Tone: apitypes.Plain}
+	var words []string
+	for _, h := range together {
+		if h.Tone == apitypes.Bad || m.Tone == apitypes.Plain {
+			m.Tone = h.Tone
+		}
+	}
+	slices.SortStableFunc(together, func(a, b apitypes.DescribedEvent) int { return rank(a) - rank(b) })
+	for _, h := range together[:min(len(together), maxMarkEvents)] {
+		words = append(words, h.String())
+	}
+	if more := len(together) - maxMarkEvents; more > 0 {
+		words = append(words, fmt.Sprintf("and %d more", more))
+	}
+	m.Words = strings.Join(words, "; ")
+	return m
+}
+
+// rank puts bad news first.
+func rank(h apitypes.DescribedEvent) int {
+	if h.Tone == apitypes.Bad {
+		return 0
+	}
+	return 1
+}
+
+// happenings returns a cluster's events after a time.
+func happenings(l *monitor.Monitor, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
+	m := l.Model()
+	for _, e := range m.Events(0, math.MaxInt).Events {
+		if e.Cluster == cluster && e.Time.After(after) {
+			h := incident.Describe(e)
+			if e.Kind == hbasemodel.AnomalyRaised && e.New == string(doctor.Info) {
+				h.Tone, h.Words = apitypes.Plain, "Notice"
+			}
+			all = append(all, h)
+		}
+	}
+	for _, e := range l.MemberEntries(after, l.Now()) {
+		all = append(all, apitypes.DescribedEvent{
+			Event: hbasemodel.Event{Time: e.Time}, Topic: apitypes.TopicQuorum, Tone: e.Tone, Words: e.Text,
+		})
+	}
+	slices.SortStableFunc(all, func(a, b apitypes.DescribedEvent) int { return a.Time.Compare(b.Time) })
+	return all
+}
+
+// minProblemWidth keeps a short problem visible in a long chart. It is in the units of laneWidth.
+const minProblemWidth = 4
+
+// problemSpan is the period in which a problem lasted.
+type problemSpan struct {
+	stretch
+	Severity doctor.Severity
+	id       string
+}
+
+// addProblems adds the warnings and critical problems that the chart does not have yet. An open problem lasts to the
+// end of the chart if found is the latest examination, and otherwise until that examination.
+func (c *chart) addProblems(found *doctor.Anomalies, latest bool) {
+	add := func(a doctor.Anomaly, until time.Time) {
+		id := a.Rule + " " + a.Subject
+		same := func(p problemSpan) bool { return p.id == id && p.From.Before(until) && a.Since.Before(p.Until) }
+		outside := until.Before(c.From) || a.Since.After(c.To)
+		if a.Severity == doctor.Info || outside || slices.ContainsFunc(c.Problems, same) {
+			return
+		}
+		s := c.stretch(a.Since, until, textfmt.Capitalize(string(a.Severity))+": "+a.Message)
+		s.Width = max(s.Width, minProblemWidth)
+		s.X = min(s.X, laneWidth-s.Width)
+		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})
+	}
+	end := found.Examined
+	if latest {
+		end = c.To
+	}
+	for _, a := range found.Rows {
+		add(a, end)
+	}
+	for _, e := range found.Ended {
+		add(e.Anomaly, e.Over)
+	}
 }

@@ -1,11 +1,19 @@
 package dashboard
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/incident"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // Tables gives tables by name and state.
@@ -151,4 +159,176 @@ func (v *pageView) Rules() []ruleRow {
 		rows = append(rows, row)
 	}
 	return append(rows, v.memberRules()...)
+}
+
+// address gives host:port, or the name where it is none.
+func address(r *hbasemodel.RegionServer) string {
+	if r.Server.Host == "" {
+		return r.Name
+	}
+	return r.Server.Address()
+}
+
+// serverRow is a region server with what is known of its session. N is its place
+// in the grid.
+type serverRow struct {
+	*hbasemodel.RegionServer
+	N       int
+	Session *hbasemodel.Session
+}
+
+// Servers gives region servers one by one.
+func (v *pageView) Servers() part[serverRow] {
+	all := v.Snapshot.RegionServers
+	place := make(map[*hbasemodel.RegionServer]int, len(all.Rows))
+	for i, r := range all.Rows {
+		place[r] = i
+	}
+	sought, only := v.sought(), v.Ask("only")
+	found := partOf(v, "part", all, func(r *hbasemodel.RegionServer) bool {
+		switch {
+		case only == "draining" && !r.Draining, only == "meta" && !r.CarriesMeta:
+			return false
+		}
+		return contains(r.Name+" "+r.Version, sought)
+	})
+	shown := make([]serverRow, 0, len(found.Rows))
+	for _, r := range found.Rows {
+		shown = append(shown, serverRow{r.Counted(v.Census()), place[r], v.Session(r.Session)})
+	}
+	return part[serverRow]{found.Keeping, shown, found.Paging}
+}
+
+// Draining gives who takes no more regions.
+func (v *pageView) Draining() part[*hbasemodel.DrainingServer] {
+	return partOf(v, "draining", v.Snapshot.Draining, nil)
+}
+
+// watchesPerPage is how many rows a list of watches shows at once.
+const watchesPerPage = 20
+
+// watchCounts is a page of the watched znodes.
+type watchCounts struct {
+	*apitypes.Watches
+	Rows   []hbasemodel.PathCount
+	Paging paging
+}
+
+// Watches counts the watches, the znodes with the most first.
+func (v *pageView) Watches() (watchCounts, error) {
+	w, err := answered(v.board.l.Watches(v.ctx))
+	if err != nil {
+		return watchCounts{}, err
+	}
+	most := func(a, b hbasemodel.PathCount) int { return b.Count - a.Count }
+	rows, p := pagedBy(v, "watches", watchesPerPage, slices.SortedStableFunc(slices.Values(w.ByPath), most), nil)
+	return watchCounts{w, rows, p}, nil
+}
+
+// watchList is a page of watches.
+type watchList struct {
+	*monitor.Watchers
+	Rows   []hbasemodel.Watch
+	Paging paging
+	// Sessions are those whose watches are listed. It is empty for the watchers of a znode.
+	Sessions []hbasemodel.SessionID
+}
+
+// SessionWatches returns the watches of the sessions that the filter matches, or nil if there is no filter.
+func (v *pageView) SessionWatches() (*watchList, error) {
+	if v.sought() == "" && v.Ask("role") == "" {
+		return nil, nil
+	}
+	all, err := v.sessions()
+	if err != nil || !all.Told {
+		return nil, err
+	}
+	var f hbasemodel.WatchFilter
+	for _, s := range all.Rows {
+		if v.matchesSession(s) {
+			f.Sessions = append(f.Sessions, s.ID)
+		}
+	}
+	if len(f.Sessions) == 0 {
+		return &watchList{Watchers: &monitor.Watchers{Completeness: apitypes.Completeness{Told: true}}}, nil
+	}
+	return v.watchList(f)
+}
+
+// Watchers returns the sessions that watch the open znode.
+func (v *pageView) Watchers() (*watchList, error) {
+	return v.watchList(hbasemodel.WatchFilter{Path: v.ZnodePath()})
+}
+
+func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
+	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
+	byFilter, _ := v.board.answers.watchers.get(v, freshSessions, fresh) // cannot fail
+	entry, _ := byFilter.LoadOrStore(fmt.Sprint(f), &cached[*monitor.Watchers]{})
+	ask := func(ctx context.Context) (*monitor.Watchers, error) { return v.board.l.Watchers(ctx, f) }
+	w, err := answered(entry.(*cached[*monitor.Watchers]).get(v, freshSessions, ask))
+	if err != nil {
+		return nil, err
+	}
+	rows, p := pagedBy(v, "watches", watchesPerPage, w.Rows, nil)
+	return &watchList{w, rows, p, f.Sessions}, nil
+}
+
+// happening is an event as it is shown.
+type happening struct {
+	apitypes.DescribedEvent
+	// Sign is the class of its sign.
+	Sign string
+}
+
+func newHappening(h apitypes.DescribedEvent) happening {
+	if h.Kind == hbasemodel.AnomalyRaised {
+		return happening{h, h.New}
+	}
+	if elected := h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn; h.Cause != "" && !elected {
+		return happening{h, causeOf(serverstate.LeaverOf(h.Event)).Class}
+	}
+	return happening{h, string(h.Tone)}
+}
+
+// topicNames are the names of the topics that people call otherwise than the API does.
+var topicNames = map[apitypes.Topic]string{
+	apitypes.TopicWork: "switches and procedures", apitypes.TopicAnomaly: "problems",
+}
+
+// TopicName gives the name of a topic in the filter.
+func (eventList) TopicName(t apitypes.Topic) string { return cmp.Or(topicNames[t], string(t)) }
+
+// eventList is the events of a page.
+type eventList struct {
+	Topics []apitypes.Topic
+	Rows   []happening
+	Paging paging
+	// CutTo is the limit on events if it has been reached, and otherwise 0.
+	CutTo int
+}
+
+// Events gives what happened, the latest first. If the chart is zoomed, it gives only what the chart shows.
+func (v *pageView) Events() eventList {
+	sought, about := v.sought(), apitypes.Topic(v.Ask("topic"))
+	c := &chart{At: v.now}
+	v.frame(c, v.end())
+	var all []happening
+	for _, h := range slices.Backward(happenings(v.board.l, v.Cluster, time.Time{})) {
+		all = append(all, newHappening(h))
+	}
+	rows, p := paged(v, "part", all, func(h happening) bool {
+		inChart := c.Span != "" || !h.Time.Before(c.From) && !h.Time.After(c.To)
+		return inChart && (about == "" || h.Topic == about) &&
+			contains(h.Words+" "+h.Subject+" "+h.Change+" "+h.Why()+" "+h.Note, sought)
+	})
+	list := eventList{Topics: incident.Topics, Rows: rows, Paging: p}
+	if limit, reached := v.board.l.Model().EventLimit(); reached {
+		list.CutTo = limit
+	}
+	return list
+}
+
+// After is the moment right after it, which shows what it has done.
+func (h happening) After() string {
+	return h.Time.Add(time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
 }

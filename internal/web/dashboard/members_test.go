@@ -2,14 +2,18 @@ package dashboard
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
@@ -92,5 +96,21 @@ func TestListsSayThatTheyAreCut(t *testing.T) {
 		if !strings.Contains(got.Body.String(), want) {
 			t.Errorf("%s: got\n%s\nwant %q in it", path, got.Body, want)
 		}
+	}
+}
+
+func TestBannerSaysWhoIsAtFault(t *testing.T) {
+	for why, want := range map[error]string{
+		fmt.Errorf("%w, and etcd is silent", memberstatus.ErrAside): "This server has been behind the others",
+		errors.New("etcd is silent"):                                "The quorum is unreachable",
+	} {
+		var quorum *sourcetest.Quorum
+		staged(t, func(q *sourcetest.Quorum) { quorum = q }, func(r *rig) {
+			quorum.Go(why)
+			synctest.Wait()
+			if got := r.page("/"); !strings.Contains(got, want) {
+				t.Errorf("after %q: got\n%s\nwant %q in it", why, got, want)
+			}
+		})
 	}
 }

@@ -3,7 +3,9 @@ package dashboard
 import (
 	"cmp"
 	"context"
+	"html/template"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
 // pageView is the data of one request for a page. The templates of the page's cards use its fields and methods.
@@ -198,4 +201,106 @@ func (v *pageView) Address() string { return addressOf(v.requested.path) }
 // but is about the present.
 func (v *pageView) IsPast() bool {
 	return v.board.l.Latest().IsPast() || v.board.l.IsPast() && v.query.Has("at")
+}
+
+// way is what the links to a page need.
+type way struct{ Path, Name, Short, Key string }
+
+// Ways gives the pages to choose from.
+func (v *pageView) Ways() []way {
+	all := make([]way, 0, len(pages))
+	for _, p := range pages {
+		if p.below == "" {
+			all = append(all, way{p.path, p.title, p.short, p.key})
+		}
+	}
+	return all
+}
+
+// Tallies counts what is wrong in each cluster, by its parent.
+func (v *pageView) Tallies() map[string]doctor.Tally {
+	tallies := make(map[string]doctor.Tally, len(v.Clusters))
+	for _, c := range v.Clusters {
+		if a, err := v.board.l.Anomalies(c.Parent); err == nil { // else it went this moment
+			tallies[c.Parent] = report.Tally(a.Rows)
+		}
+	}
+	return tallies
+}
+
+// Badges counts the problems that the page Doctor lists.
+func (v *pageView) Badges() doctor.Tally { return report.Tally(v.problems().Rows) }
+
+// Gone says that the quorum is away, and what is shown was seen last.
+func (v *pageView) Gone() bool { return v.State.Phase == monitor.Gone }
+
+// Blind says that the findings may be out of date.
+func (v *pageView) Blind() bool { return v.Gone() || v.State.Stale }
+
+// Headline gives the cluster that the page is of, nil for none.
+func (v *pageView) Headline() *hbasemodel.Cluster {
+	if v.Snapshot == nil || v.Page.whole {
+		return nil
+	}
+	return v.Snapshot.Cluster
+}
+
+// assessment returns the cluster's findings and verdict. All cards of a page get the same.
+func (v *pageView) assessment() *doctor.Anomalies {
+	if v.assessed == nil {
+		found, _ := v.board.l.Anomalies(v.Cluster) // nil if the cluster went this moment
+		v.assessed = cmp.Or(found, &doctor.Anomalies{})
+	}
+	return v.assessed
+}
+
+// Verdict says whether the cluster is healthy.
+func (v *pageView) Verdict() doctor.Verdict { return v.assessment().Verdict }
+
+// Level is the class of the verdict: good, warning, critical, or unknown.
+func (v *pageView) Level() string {
+	_, level := report.Word(v.Verdict(), v.Snapshot.Cluster)
+	return level
+}
+
+// LevelName is the verdict in a word or two.
+func (v *pageView) LevelName() string {
+	word, _ := report.Word(v.Verdict(), v.Snapshot.Cluster)
+	return word
+}
+
+// refusal is why a moment cannot be shown.
+type refusal struct {
+	status int
+	why    error
+	typed  string // the moment, as the user typed it
+}
+
+type refusalKey struct{}
+
+// Refused marks a request for a moment that cannot be shown. The dashboard answers it with status, and with a page that
+// gives the reason and links to other pages.
+func Refused(r *http.Request, status int, why error) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), refusalKey{}, refusal{status, why, r.URL.Query().Get("at")}))
+}
+
+// Refusal returns why the requested moment cannot be shown, or "". Its times appear in the reader's zone.
+func (v *pageView) Refusal() template.HTML {
+	if v.refused.why == nil {
+		return ""
+	}
+	dated, is := v.refused.why.(interface {
+		Words(write func(time.Time) string) string
+	})
+	if !is {
+		return template.HTML(template.HTMLEscapeString(v.refused.why.Error()))
+	}
+	// Such a message has only our own words, so there is nothing to escape.
+	return template.HTML(dated.Words(func(t time.Time) string { return string(timeTag("moment", t)) }))
+}
+
+// refusalOf returns the refusal that Refused attached to a request, if any.
+func refusalOf(r *http.Request) (refused refusal, is bool) {
+	refused, is = r.Context().Value(refusalKey{}).(refusal)
+	return refused, is
 }
