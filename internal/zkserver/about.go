@@ -32,9 +32,9 @@ func (s *Server) About() About {
 		ID: s.cfg.ID, Version: s.cfg.Version, MaxClientCnxns: max(s.cfg.MaxClientCnxns, 0), MaxBuffer: s.cfg.MaxBuffer,
 		KeepsDepartures: s.cfg.Noted != nil, Copy: s.copy(), MaxMulti: s.maxMulti(),
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for l := range s.listeners {
+	s.listeners.mu.Lock()
+	defer s.listeners.mu.Unlock()
+	for l := range s.listeners.open {
 		a.Listen = append(a.Listen, l.Addr().String())
 	}
 	slices.Sort(a.Listen)

@@ -32,19 +32,19 @@ func (s *Server) Log() *zerolog.Logger { return &s.log }
 func (s *Server) Noted() func(znode.Path) bool { return s.cfg.Noted }
 
 // Lost returns an error if the store has lost data that the replica still has.
-func (s *Server) Lost() error { return s.checks.lost.get() }
+func (s *Server) Lost() error { return s.loss.err.get() }
 
 // HistoryProblem returns why the history cannot be written now, or nil.
 func (s *Server) HistoryProblem() error { return s.history.Problem() }
 
 // Withhold keeps clients away for a reason, until it is called with nil.
-func (s *Server) Withhold(why error) { s.withheld.set(why) }
+func (s *Server) Withhold(why error) { s.state.withheld.set(why) }
 
 // StepAside asks the clients to move to faster servers, until it is called with nil.
-func (s *Server) StepAside(why error) { s.aside.set(why) }
+func (s *Server) StepAside(why error) { s.state.aside.set(why) }
 
 // Aside returns the reason that StepAside was last given.
-func (s *Server) Aside() error { return s.aside.get() }
+func (s *Server) Aside() error { return s.state.aside.get() }
 
 // FollowEtcd tells the server how long its embedded etcd needs for a flush, and for a round trip to a majority.
 func (s *Server) FollowEtcd(flush, distance func() time.Duration) {
@@ -129,7 +129,7 @@ type Load struct {
 
 // Load returns this server's load. It is cheap to call.
 func (s *Server) Load() Load {
-	return Load{Connections: s.hub.Len(), Lag: time.Duration(s.gauges.lag.Load())}
+	return Load{Connections: s.hub.Len(), Lag: time.Duration(s.probes.lag.Load())}
 }
 
 // Notes lets the programs that run the servers of a store exchange notes, outside the tree. Each server has

@@ -20,7 +20,7 @@ var _ admin.Source = adminSource{}
 
 func (x adminSource) Trouble() error { return x.s.cfg.Trouble() }
 
-func (x adminSource) Damage() error { return cmp.Or(x.s.checks.lost.get(), x.s.checks.damage.get()) }
+func (x adminSource) Damage() error { return cmp.Or(x.s.loss.err.get(), x.s.checks.damage.get()) }
 
 func (x adminSource) Warnings() []error { return x.s.cfg.Warnings() }
 
@@ -35,7 +35,7 @@ func (x adminSource) Serving() error {
 	return x.s.cfg.PortProblem()
 }
 
-func (x adminSource) Aside() error { return x.s.aside.get() }
+func (x adminSource) Aside() error { return x.s.state.aside.get() }
 
 func (x adminSource) ReadOnly() bool { return !x.s.cfg.NoReadOnly && x.s.duties().ReadOnly }
 
@@ -43,9 +43,10 @@ func (x adminSource) Figures() admin.Figures {
 	s := x.s
 	f := admin.Figures{
 		Traffic: s.hub.Stats(), Commits: s.committer.Stats(), Connections: s.hub.Len(),
-		Uptime: time.Since(s.started), Lives: s.sessions.Counts(), Lag: time.Duration(s.gauges.lag.Load()), Silence: s.gauges.silence(),
-		Store: s.store.Reports(time.Now()), Batches: s.gauges.batches.Snapshot(time.Now()),
-		Away:     s.gauges.away.lengths.Snapshot(time.Now()),
+		Uptime: time.Since(s.started), Lives: s.sessions.Counts(),
+		Lag: time.Duration(s.probes.lag.Load()), Silence: s.probes.sinceAnswer(),
+		Store: s.store.Reports(time.Now()), Batches: s.batchSizes.Snapshot(time.Now()),
+		Away:     s.outages.lengths.Snapshot(time.Now()),
 		Revision: s.replica.Revision(),
 	}
 	f.Quotas, f.Softly = s.quotas()
@@ -73,11 +74,12 @@ func (x adminSource) Settings() admin.Settings {
 	c := x.s.cfg
 	member := c.Relay != nil
 	leads := member && x.s.duties().Serving == nil && x.s.Writer().Here
-	x.s.mu.Lock()
-	defer x.s.mu.Unlock()
+	x.s.listeners.mu.Lock()
+	defer x.s.listeners.mu.Unlock()
 	return admin.Settings{
 		Member: member, Leads: leads,
-		Version: c.Version, ClientPort: x.s.port, SecureClientPort: x.s.securePort, DataDir: c.DataDir, TickTime: c.TickTime,
+		Version: c.Version, DataDir: c.DataDir, TickTime: c.TickTime,
+		ClientPort: x.s.listeners.port, SecureClientPort: x.s.listeners.securePort,
 		MaxClientCnxns:    max(c.MaxClientCnxns, 0),
 		MinSessionTimeout: c.MinSessionTimeout, MaxSessionTimeout: c.MaxSessionTimeout, HandshakeTimeout: handshakeTimeout,
 	}

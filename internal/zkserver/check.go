@@ -12,7 +12,6 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/checksum"
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
-	"github.com/hquorum/hquorum/internal/zkserver/rollback"
 	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -36,16 +35,40 @@ const (
 	busyWrites = 5000
 )
 
-// checks holds what a server knows about the integrity of its data.
-type checks struct {
+// checkState holds what the background check has found, and what it is asked to do next. Any goroutine may set the two
+// flags, and then calls request. Only checkInBackground clears them.
+type checkState struct {
 	wanted   chan struct{} // capacity 1; requests an early check
-	disputed atomic.Bool   // another server has written a digest that is not ours
-	damage   health        // found by the last check
+	disputed atomic.Bool   // another server has written a digest that differs from ours
+	headless atomic.Bool   // a probe has found that the store's head is not the expected one
+	damage   health        // what the last completed check found; nil if the data was intact
+}
 
-	judging    chan struct{}                 // full during checkContinuity; a mutex would stop simulated time
-	headless   atomic.Bool                   // a probe has found that the store's head is not the known one
-	lost       health                        // what the store has lost of the tree in memory; never cleared
-	rolledBack atomic.Pointer[rollback.Loss] // set if that is because it went back in time
+// request makes the next background check start early.
+func (c *checkState) request() {
+	select {
+	case c.wanted <- struct{}{}:
+	default: // one is pending
+	}
+}
+
+// waitUntilDue waits for the duration rest, and then for a second in which r was not busy, but for at most
+// maxCheckInterval in all. It returns early if a check is requested or ctx ends.
+func (c *checkState) waitUntilDue(ctx context.Context, r *replica.Replica, rest time.Duration) {
+	deadline := time.Now().Add(maxCheckInterval)
+	sleep := func(d time.Duration) bool {
+		select {
+		case <-time.After(d):
+			return time.Now().Before(deadline)
+		case <-c.wanted:
+		case <-ctx.Done():
+		}
+		return false
+	}
+	for busy := sleep(rest - time.Second); busy; {
+		before := r.Zxid()
+		busy = sleep(time.Second) && r.Zxid()-before > busyWrites
+	}
 }
 
 // Checked describes data that was found intact.
@@ -135,7 +158,7 @@ func (s *Server) diverged(why error) {
 // verify reads the stored data, and records whether it is damaged. The tree in memory was verified
 // when it was read, so it is served either way.
 func (s *Server) verify(ctx context.Context) (err error) {
-	if lost := s.checks.lost.get(); lost != nil {
+	if lost := s.loss.err.get(); lost != nil {
 		return lost
 	}
 	if s.cfg.Verify != nil {
@@ -158,7 +181,7 @@ func (s *Server) verifyHead(ctx context.Context) error {
 	err := s.checksums.VerifyHead(ctx, s.replica.Wait)
 	if errors.Is(err, ErrDamaged) {
 		s.checks.headless.Store(true)
-		s.checkSoon()
+		s.checks.request()
 	}
 	return err
 }
@@ -167,15 +190,7 @@ func (s *Server) verifyHead(ctx context.Context) error {
 func (s *Server) compareDigest(theirs record.Digest) {
 	if own, known := s.replica.DigestAt(theirs.Zxid); known && theirs.Zxid != 0 && own != theirs {
 		s.checks.disputed.Store(true)
-		s.checkSoon()
-	}
-}
-
-// checkSoon makes the background check skip its rest.
-func (s *Server) checkSoon() {
-	select {
-	case s.checks.wanted <- struct{}{}:
-	default: // one is pending
+		s.checks.request()
 	}
 }
 
@@ -183,7 +198,7 @@ func (s *Server) checkSoon() {
 func (s *Server) checkInBackground() {
 	for rest := minCheckInterval; s.store.retired() == nil; {
 		s.seal()
-		if s.restBeforeCheck(rest); s.ctx.Err() != nil {
+		if s.checks.waitUntilDue(s.ctx, s.replica, rest); s.ctx.Err() != nil {
 			return
 		}
 		began := time.Now()
@@ -202,25 +217,6 @@ func (s *Server) checkInBackground() {
 			rest = min(max(checkRestFactor*time.Since(began), minCheckInterval), maxCheckInterval)
 		}
 		wait(s.ctx, minCheckDelay)
-	}
-}
-
-// restBeforeCheck waits for rest, and then until the last second was not busy, but for at most maxCheckInterval in
-// all. It returns early if a check is wanted or the server closes.
-func (s *Server) restBeforeCheck(rest time.Duration) {
-	deadline := time.Now().Add(maxCheckInterval)
-	sleep := func(d time.Duration) bool {
-		select {
-		case <-time.After(d):
-			return time.Now().Before(deadline)
-		case <-s.checks.wanted:
-		case <-s.ctx.Done():
-		}
-		return false
-	}
-	for busy := sleep(rest - time.Second); busy; {
-		before := s.replica.Zxid()
-		busy = sleep(time.Second) && s.replica.Zxid()-before > busyWrites
 	}
 }
 

@@ -79,8 +79,8 @@ func TestConnectionChecksTheLease(t *testing.T) {
 		c := client(t, s)
 		s.running.Go(func() { // blinds the watchdog
 			for wait(s.ctx, time.Second) {
-				s.silentSince.Store(nil)
-				s.unleased.Store(0)
+				s.probes.silentSince.Store(nil)
+				s.state.unleased.Store(0)
 			}
 		})
 		start()

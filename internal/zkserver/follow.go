@@ -43,7 +43,7 @@ func (s *Server) follow() {
 		}
 		if errors.Is(err, store.ErrCompacted) || errors.Is(err, record.ErrCorrupt) || errors.Is(err, ErrDamaged) {
 			if errors.Is(err, ErrDamaged) {
-				s.checkSoon()
+				s.checks.request()
 			}
 			switch err = s.reload(); {
 			case s.store.retired() != nil:
@@ -51,7 +51,7 @@ func (s *Server) follow() {
 			case errors.Is(err, record.ErrVersion), errors.Is(err, record.ErrRestoring):
 				foreign = err
 			case errors.Is(err, ErrDamaged):
-				s.checkSoon()
+				s.checks.request()
 				wait(s.ctx, minCheckDelay)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +19,16 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// lossState records whether the store has lost data that this server has seen.
+type lossState struct {
+	// checking has capacity 1, and is full during checkContinuity. A mutex would stop simulated time in tests.
+	checking chan struct{}
+	// err describes the loss. A more precise error may replace it, but it is never cleared.
+	err health
+	// rolledBack is set if the loss is due to a store that went back in time. err is set before it.
+	rolledBack atomic.Pointer[rollback.Loss]
+}
+
 // rescueAdvice says how to bring the tree from a server's memory back into the store.
 var rescueAdvice = fault.RescueSteps(fault.LostServer{})
 
@@ -27,16 +38,16 @@ func (s *Server) onLost(what error) {
 }
 
 func (s *Server) setLost(why error) {
-	s.checks.lost.set(why)
+	s.loss.err.set(why)
 	s.log.Error().Err(why).Msg("the store has lost data")
 }
 
 // checkContinuity returns nil if the store still has the tree that is in memory, or a later state of it. If not, the
 // server retires, and keeps its tree.
 func (s *Server) checkContinuity(ctx context.Context) error {
-	s.checks.judging <- struct{}{}
-	defer func() { <-s.checks.judging }()
-	if s.checks.lost.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
+	s.loss.checking <- struct{}{}
+	defer func() { <-s.loss.checking }()
+	if s.loss.err.get() == nil && s.cfg.Journal == nil { // with a journal, the tree is ahead by design
 		facts, err := rollback.Check(ctx, s.checksums.Store, rollback.MarkOf(s.replica, s.confirmed.Time()))
 		switch step := rollback.Decide(facts).Step; {
 		case err != nil:
@@ -47,7 +58,7 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 			s.setLost(s.report(facts.Claim))
 		}
 	}
-	lost := s.checks.lost.get()
+	lost := s.loss.err.get()
 	if lost != nil {
 		s.retire(lost)
 	}
@@ -58,7 +69,7 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 func (s *Server) report(claim *rollback.Claim) error {
 	s.setLost(errors.New("this server has seen writes that etcd lacks; do not restart it yet, because it needs some " +
 		"seconds to find out whether other servers still serve that etcd"))
-	s.retire(s.checks.lost.get())
+	s.retire(s.loss.err.get())
 	err := claim.Report(s.ctx, s.limits)
 	for store.Unanswered(err) && wait(s.ctx, time.Second) {
 		err = claim.Report(s.ctx, s.limits)
@@ -66,14 +77,14 @@ func (s *Server) report(claim *rollback.Claim) error {
 	if err != nil {
 		return fmt.Errorf("%w; %s; to keep its newer data, %s", err, fault.DecideAdvice("this server"), rescueAdvice)
 	}
-	s.checks.rolledBack.Store(&claim.Loss)
+	s.loss.rolledBack.Store(&claim.Loss)
 	return errors.New("etcd went back in time, as if it was restored from a backup; " + fault.AcceptRestore +
 		"; to keep the newer data, " + rescueAdvice)
 }
 
 // Retired returns why the server will never serve again. It is nil while the server still has a loss to report.
 func (s *Server) Retired() error {
-	if s.store.reason() == nil || len(s.checks.judging) > 0 {
+	if s.store.reason() == nil || len(s.loss.checking) > 0 {
 		return nil
 	}
 	return s.store.reason() // the report may have just replaced it
@@ -82,7 +93,7 @@ func (s *Server) Retired() error {
 // Losses returns the times at which the store is known to have gone back, the oldest first.
 func (s *Server) Losses() []rollback.Loss {
 	all := slices.Collect(maps.Values(rollback.Losses.All(s.notes)))
-	if own := s.checks.rolledBack.Load(); own != nil { // a server that has retired gets no more notes
+	if own := s.loss.rolledBack.Load(); own != nil { // a server that has retired gets no more notes
 		all = append(all, *own)
 	}
 	slices.SortFunc(all, func(a, b rollback.Loss) int { return a.Noticed.Compare(b.Noticed) })

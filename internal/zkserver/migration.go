@@ -111,10 +111,10 @@ func (s *Server) watchFormer() {
 	}
 	s.every(formerCheckInterval, func() {
 		running := s.cfg.FormerRunning(s.ctx, s.replica.Former())
-		s.mu.Lock()
+		s.listeners.mu.Lock()
 		before := s.formerRunning
 		s.formerRunning = running
-		s.mu.Unlock()
+		s.listeners.mu.Unlock()
 		if len(running) > 0 && !slices.Equal(running, before) {
 			s.log.Error().Msgf("the ZooKeeper that hquorum replaced is running again at %s: "+
 				"its clients see stale data; stop it, and whatever started it",

@@ -91,7 +91,7 @@ func (s *Server) counts() history.Counts {
 	writes := s.store.Reports(now)[awaited].Times
 	c := history.Counts{
 		Requests: served.Received, Slow: served.Slow, Refused: served.Rejected, Leaders: -1,
-		SlowWrites: int64(writes.Count - writes.AtMost(slowWriteLog2)), Away: s.gauges.away.total(now),
+		SlowWrites: int64(writes.Count - writes.AtMost(slowWriteLog2)), Away: s.outages.total(now),
 	}
 	if leaders := s.cfg.History.Leaders; leaders != nil {
 		c.Leaders = leaders()

@@ -78,10 +78,10 @@ func TestCounts(t *testing.T) {
 			if got := s.counts(); got.Leaders != c.want || got.Away != 0 {
 				t.Errorf("counts() = %+v; want %d leaders and no time away", got, c.want)
 			}
-			s.gauges.away.begin(time.Now(), time.Now())
+			s.outages.begin(time.Now(), time.Now())
 			time.Sleep(time.Millisecond)
 			during := s.counts().Away
-			s.gauges.away.end(time.Now())
+			s.outages.end(time.Now())
 			time.Sleep(time.Millisecond)
 			if after := s.counts().Away; during != time.Millisecond || after != during {
 				t.Errorf("away for %v during the outage, and for %v after it; want 1ms both times", during, after)

@@ -28,7 +28,7 @@ func (s *Server) createTree(ctx context.Context) error {
 		return ErrNoData
 	}
 	made, err := replica.NewTree().Write(ctx, s.store, nothing, s.cfg.ZxidFloor, func() {})
-	s.founded = made
+	s.bootstrapped = made
 	return err
 }
 

@@ -1,10 +1,13 @@
 package zkserver
 
 import (
+	"context"
 	"sync"
 	"time"
 
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/zkserver/metrics"
+	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
 const (
@@ -18,6 +21,7 @@ const (
 // the process was frozen. No moment counts twice, and none counts while the clients belong to a ZooKeeper.
 type outages struct {
 	lengths metrics.Distribution // of finished outages, in nanoseconds
+	pauses  timeouts.Delays      // by how much heartbeats were late
 
 	mu    sync.Mutex
 	ran   time.Time // the last beat; zero if pulse is not running
@@ -26,14 +30,27 @@ type outages struct {
 	idle  bool      // see standBy
 }
 
-// pulse calls beat regularly until Close. It does nothing else, so only a freeze can delay it.
-func (s *Server) pulse() {
-	defer s.gauges.away.beat(time.Time{})
+// update begins or ends an outage according to the server's mode. A stall of at least limit is an outage, too,
+// although the clients stay connected.
+func (o *outages) update(mode serving.Mode, stall, limit time.Duration) {
+	switch now := time.Now(); {
+	case mode == serving.Copy, mode == serving.Copying:
+		o.standBy(now)
+	case mode != serving.Open, stall >= limit:
+		o.begin(now.Add(-stall), now)
+	default:
+		o.end(now)
+	}
+}
+
+// heartbeat calls beat regularly until ctx ends. It does nothing else, so only a freeze of the process can delay it.
+func (o *outages) heartbeat(ctx context.Context) {
+	defer o.beat(time.Time{})
 	for running := true; running; {
 		now := time.Now()
-		s.gauges.away.beat(now)
-		running = wait(s.ctx, pulseInterval)
-		s.pauses.Observe(time.Since(now) - pulseInterval)
+		o.beat(now)
+		running = wait(ctx, pulseInterval)
+		o.pauses.Observe(time.Since(now) - pulseInterval)
 	}
 }
 

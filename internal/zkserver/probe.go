@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
-	"github.com/hquorum/hquorum/internal/zkserver/metrics"
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
@@ -19,6 +18,35 @@ const (
 	// maxProbes limits the probes that a store can hold if it ignores their deadlines.
 	maxProbes = 64
 )
+
+// probeState holds what the probes have found out about the store. All its fields can be read at any time.
+type probeState struct {
+	// After New, only the goroutine of monitorStore writes these three fields.
+	lastErr     health                    // the outcome of the last probe
+	answeredAt  atomic.Pointer[time.Time] // when a probe last succeeded, or else when the tree was loaded
+	silentSince atomic.Pointer[time.Time] // when the first probe after the last answer began, or nil
+
+	lag    atomic.Int64    // how long the last probe waited for the replica, in nanoseconds
+	delays timeouts.Delays // how long the store took to answer
+}
+
+// recordAnswer records that the store has answered just now.
+func (p *probeState) recordAnswer() {
+	now := time.Now()
+	p.answeredAt.Store(&now)
+}
+
+// sinceAnswer returns the time since the last recordAnswer.
+func (p *probeState) sinceAnswer() time.Duration { return time.Since(*p.answeredAt.Load()) }
+
+// silence returns how long the store has not answered. It counts from a probe rather than from the last answer, so a
+// pause of this process is not blamed on the store.
+func (p *probeState) silence() time.Duration {
+	if since := p.silentSince.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
+}
 
 // monitorStore probes the store until Close. A probe does not wait for the earlier ones, and does not replace them:
 // it may reach another member of the store, and they may only be slow.
@@ -48,7 +76,7 @@ func (s *Server) monitorStore() {
 			}
 		case <-next.C:
 			// A write is an answer, too. During a copy the store answers, but the tree does not follow it.
-			copying := s.state.Load().Mode == serving.Copying
+			copying := s.state.mode() == serving.Copying
 			if now := s.confirmed.Time(); copying || now.After(confirmed) {
 				confirmed = now
 				s.endSilence()
@@ -56,7 +84,7 @@ func (s *Server) monitorStore() {
 			due := pending == 0 || time.Since(asked) >= probeInterval // a short tick must not flood a slow store
 			if due && !copying {
 				asked = time.Now()
-				s.silentSince.CompareAndSwap(nil, new(asked))
+				s.probes.silentSince.CompareAndSwap(nil, new(asked))
 				start(2*s.limits.Request + s.slack())
 				// While answers are late, an extra probe gives up early, because its error names the cause.
 				if pending > 1 && asked.Sub(diagnosed) >= timeouts.Tick {
@@ -72,17 +100,17 @@ func (s *Server) monitorStore() {
 // handleProbe lets clients in as soon as the store answers. It disconnects them when the store has been silent for
 // the limit, or has refused connections for half a tick.
 func (s *Server) handleProbe(err error) {
-	if s.state.Load().Mode == serving.Copying {
+	if s.state.mode() == serving.Copying {
 		return
 	}
-	s.probed.set(err)
+	s.probes.lastErr.set(err)
 	if err != nil {
 		s.step(serving.Failed)
 		return
 	}
-	s.waits.Observe(s.silence()) // earlier probes may have been lost
+	s.probes.delays.Observe(s.probes.silence()) // earlier probes may have been lost
 	s.endSilence()
-	s.gauges.heard()
+	s.probes.recordAnswer()
 	s.step(serving.Answered)
 }
 
@@ -97,7 +125,7 @@ func (s *Server) probe(timeout time.Duration) error {
 	err = cmp.Or(err, <-verified)
 	if err == nil {
 		s.confirmed.Advance(asked)
-		s.waits.Observe(time.Since(asked))
+		s.probes.delays.Observe(time.Since(asked))
 	}
 	return err
 }
@@ -110,17 +138,8 @@ func (s *Server) catchUpWithStore(ctx context.Context) error {
 	}
 	told := time.Now()
 	err = s.replica.Wait(ctx, rev)
-	s.gauges.lag.Store(int64(time.Since(told)))
+	s.probes.lag.Store(int64(time.Since(told)))
 	return err
-}
-
-// silence returns how long the store has not answered. It counts from a question rather than from the last
-// answer, so a pause of this process is not blamed on the store.
-func (s *Server) silence() time.Duration {
-	if since := s.silentSince.Load(); since != nil {
-		return time.Since(*since)
-	}
-	return 0
 }
 
 // slack returns by how much slow disks now extend the limits on silence and on requests.
@@ -128,26 +147,9 @@ func (s *Server) slack() time.Duration { return s.limits.Slack(s.cfg.Flush()) }
 
 // endSilence records that the replica is following the store.
 func (s *Server) endSilence() {
-	lagged := s.silence() >= s.limits.Silence
-	s.silentSince.Store(nil)
+	lagged := s.probes.silence() >= s.limits.Silence
+	s.probes.silentSince.Store(nil)
 	if lagged {
 		s.sessions.RenewSoon()
 	}
 }
-
-// gauges is what the server measures of itself, beside what its parts count.
-type gauges struct {
-	batches  metrics.Distribution // writes in a batch
-	away     outages
-	lag      atomic.Int64 // nanoseconds
-	answered atomic.Pointer[time.Time]
-}
-
-// heard notes that the store has answered.
-func (g *gauges) heard() {
-	now := time.Now()
-	g.answered.Store(&now)
-}
-
-// silence is the time since then.
-func (g *gauges) silence() time.Duration { return time.Since(*g.answered.Load()) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zkserver/conn"
@@ -28,7 +30,7 @@ func (s *Server) serve(l net.Listener, speech conn.Transport) error {
 	if speech != conn.Plain && s.cfg.TLS == nil {
 		return errNoTLS
 	}
-	if !s.listen(l, speech) {
+	if !s.listeners.add(l, speech) {
 		return nil
 	}
 	pause := time.Duration(0)
@@ -39,7 +41,7 @@ func (s *Server) serve(l net.Listener, speech conn.Transport) error {
 			pause = 0
 			s.hub.Serve(nc, speech)
 			continue
-		case s.stopped():
+		case s.listeners.stopped():
 			return nil
 		}
 		// Too many open files, and the like, may pass.
@@ -53,18 +55,29 @@ func (s *Server) serve(l net.Listener, speech conn.Transport) error {
 	}
 }
 
-// listen notes l, unless the server stops.
-func (s *Server) listen(l net.Listener, speech conn.Transport) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stopped() {
+// listenerSet holds the listeners that Serve has been given.
+type listenerSet struct {
+	mu   sync.Mutex // guards open and the ports
+	open map[net.Listener]struct{}
+	// port is the first TCP port that accepts plaintext, and securePort the first that accepts only TLS.
+	port, securePort int
+	// listening means that there has been a listener, and stopping that no more are accepted. Both are set under mu,
+	// read without it, and never cleared.
+	listening, stopping atomic.Bool
+}
+
+// add records l. It returns false if the server is stopping.
+func (ls *listenerSet) add(l net.Listener, speech conn.Transport) bool {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	if ls.stopped() {
 		return false
 	}
-	s.listeners[l] = struct{}{}
-	s.listening.Store(true)
-	port := &s.port
+	ls.open[l] = struct{}{}
+	ls.listening.Store(true)
+	port := &ls.port
 	if speech == conn.Secure {
-		port = &s.securePort
+		port = &ls.securePort
 	}
 	if tcp, ok := l.Addr().(*net.TCPAddr); ok && *port == 0 {
 		*port = tcp.Port
@@ -72,16 +85,17 @@ func (s *Server) listen(l net.Listener, speech conn.Transport) bool {
 	return true
 }
 
-func (s *Server) stopped() bool { return s.stopping.Load() }
+func (ls *listenerSet) stopped() bool { return ls.stopping.Load() }
 
-func (s *Server) stopListening() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.stopping.Store(true)
-	for l := range s.listeners {
+// stop closes all listeners, and makes add refuse new ones.
+func (ls *listenerSet) stop() {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	ls.stopping.Store(true)
+	for l := range ls.open {
 		_ = l.Close()
 	}
-	clear(s.listeners)
+	clear(ls.open)
 }
 
 // Dial connects to the server without a socket: what is written to the result
@@ -94,7 +108,7 @@ func (s *Server) Dial(ctx context.Context) (net.Conn, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if s.stopped() {
+	if s.listeners.stopped() {
 		return nil, serving.ErrClosed
 	}
 	client, server := net.Pipe()
@@ -108,7 +122,7 @@ func (s *Server) Dial(ctx context.Context) (net.Conn, error) {
 // nothing can be answered, and it does not wait for more than a second. Close follows in
 // either case.
 func (s *Server) Drain(ctx context.Context) error {
-	s.stopListening()
+	s.listeners.stop()
 	err := s.hub.Drain(ctx)
 	if s.Health() == nil {
 		_, _ = s.AwaitStore(ctx) // or the next start does it

@@ -34,58 +34,59 @@ import (
 
 // Server serves the clients of one tree of znodes. Make it with New, and Close it.
 type Server struct {
-	cfg       Config
-	log       zerolog.Logger
-	started   time.Time
+	// New sets these fields, and they do not change afterwards.
+	cfg          Config
+	log          zerolog.Logger
+	limits       timeouts.Limits
+	started      time.Time
+	bootstrapped bool // New has created the tree
+
+	// The store, from the outermost wrapper to the innermost.
 	store     *retiringStore
-	checksums *checksum.Store // below store
-	checks    checks
+	notes     *notes.Board
+	checksums *checksum.Store
+
+	// The components that serve requests. Each is safe for concurrent use.
 	replica   *replica.Replica
 	watches   *watch.Manager
 	committer *commit.Committer
+	relay     *relay.Server // without Config.Relay nobody connects to it
 	sessions  *session.Manager
 	hub       *conn.Hub
 	words     *admin.Words
-	observers observers
-	followers treeFollowers
-	feed      departureFeed
-	publicity atomic.Pointer[Publicity]
-	authors   authors
-	founded   bool                          // New has made the tree
-	state     atomic.Pointer[serving.State] // only step changes it
-	unleased  atomic.Int64                  // see serving.Facts.Unleased
-	withheld  health                        // see Withhold
-	aside     health                        // see StepAside
-	switching sync.Mutex                    // held by step
-	limits    timeouts.Limits
-	// confirmed is a time up to which the replica is known to have all changes of the store.
+	listeners listenerSet
+
+	// What decides whether clients are served.
+	state  servingState
+	probes probeState
+	checks checkState
+	loss   lossState
+	// confirmed is a time up to which the replica is known to have all changes of the store. Successful probes and
+	// clients' writes advance it. It never moves back.
 	confirmed timeouts.Mark
-	probed    health // the outcome of the last probe
-	// pauses are the delays of this process, and waits are those of the store.
-	pauses, waits timeouts.Delays
 
-	// silentSince is when the first probe after the last answer began, or nil.
-	silentSince atomic.Pointer[time.Time]
-	relay       *relay.Server // without Config.Relay nobody connects to it
-	gauges      gauges
-	spans       *spans
-	history     recorder
-	crashes     *crash.Detector
-	notes       *notes.Board
-	exceeded    *exceeded
-	// copyProgress says how far the tree is that somebody copies; nil: nobody does here.
+	// What observes the tree and its clients.
+	observers  observers
+	crashes    *crash.Detector
+	history    recorder
+	followers  treeFollowers
+	authors    authors
+	feed       departureFeed
+	publicity  atomic.Pointer[Publicity] // nil until SetPublicity
+	outages    outages
+	batchSizes metrics.Distribution // the number of writes in each batch
+	spans      *spans
+	exceeded   *exceeded
+
+	// copyProgress reports how far the copy of a ZooKeeper's tree is. It is nil unless this process is copying.
 	copyProgress atomic.Pointer[func() Copy]
+	// formerRunning is About.Former. Only watchFormer writes it. listeners.mu guards it, because About reads both.
+	formerRunning []string
 
+	// ctx ends in Close, which then waits for the goroutines in running.
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-
-	mu            sync.Mutex
-	listeners     map[net.Listener]struct{}
-	formerRunning []string // see About.Former
-	// The ports for clients without TLS, or with either, and for those with it.
-	port, securePort    int
-	listening, stopping atomic.Bool
 }
 
 // New makes the tree in the store if there is none, loads it, and starts to
@@ -100,11 +101,12 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	s := &Server{
 		cfg: parts.supervise(c), observers: parts, log: c.Log, started: time.Now(), watches: watch.New(conn.Frame),
 		limits:   timeouts.ForTick(c.TickTime),
-		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer), listeners: map[net.Listener]struct{}{},
+		exceeded: newExceeded(c.Log), spans: newSpans(c.Tracer),
 	}
+	s.listeners.open = map[net.Listener]struct{}{}
 	s.checksums, s.checks.wanted = checksum.New(st), make(chan struct{}, 1)
-	s.checks.judging = make(chan struct{}, 1)
-	s.state.Store(&serving.State{})
+	s.loss.checking = make(chan struct{}, 1)
+	s.state.current.Store(&serving.State{})
 	s.notes = notes.New(s.checksums)
 	s.store = &retiringStore{TimedStore: metrics.NewTimedStore(s.notes, s.spans.call)}
 	s.history = s.newRecorder()
@@ -127,7 +129,7 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	if c.Restored {
 		s.cfg.ZxidFloor = restoredFloor(max(s.cfg.ZxidFloor, s.replica.Zxid()), time.Now())
 	}
-	s.gauges.heard()
+	s.probes.recordAnswer()
 	s.build()
 	if err := s.start(ctx); err != nil {
 		return nil, fmt.Errorf("shim: register with the other servers: %w", err)
@@ -155,7 +157,7 @@ func (s *Server) onApplied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 // onReplaced is the replica's hook.
 func (s *Server) onReplaced(v *replica.View) {
 	s.authors.begin(v)
-	s.history.Replaced(time.Now().Add(-s.gauges.silence())) // until then the tree was as the store had it
+	s.history.Replaced(time.Now().Add(-s.probes.sinceAnswer())) // until then the tree was as the store had it
 }
 
 // start takes part in the quorum. Clients are not served yet if the store has no room, or the tree is a copy.
@@ -194,7 +196,7 @@ func (s *Server) run() {
 		s.follow,
 		s.monitorStore,
 		s.watchdog,
-		s.pulse,
+		func() { s.outages.heartbeat(s.ctx) },
 		s.checkInBackground,
 		s.watchLosses,
 		s.deleteContainers,
@@ -223,7 +225,7 @@ const aDay = replica.ZxidsPerDay
 func (s *Server) Health() error { return s.duties().Health }
 
 // Founded reports whether New found nothing in the store and made an empty tree.
-func (s *Server) Founded() bool { return s.founded }
+func (s *Server) Founded() bool { return s.bootstrapped }
 
 // Zxid returns the last zxid. A caller that keeps it may give it to the next
 // Server as Config.ZxidFloor.
@@ -231,7 +233,7 @@ func (s *Server) Zxid() znode.Zxid { return s.replica.Zxid() }
 
 // onBatch hears of a batch that was committed and answered.
 func (s *Server) onBatch(b commit.Committed) {
-	s.gauges.batches.Observe(int64(b.Writes))
+	s.batchSizes.Observe(int64(b.Writes))
 	s.observers.hooks.Try(func() { s.spans.batch(b) })
 }
 
@@ -259,7 +261,7 @@ func (s *Server) Admin() http.Handler { return admin.Handler(s.words.Public()) }
 // not wait for the store's answers. Sessions live on in the store as long as their timeouts.
 // The store stays open.
 func (s *Server) Close() error {
-	s.stopListening()
+	s.listeners.stop()
 	s.step(serving.Close)
 	err := errors.Join(s.hub.Close(), s.sessions.Close(), s.relay.Close(), s.committer.Close())
 	s.cancel()

@@ -99,7 +99,7 @@ func TestAbout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.listen(l, conn.Plain)
+	s.listeners.add(l, conn.Plain)
 	defer l.Close()
 	got := s.About()
 	if got.ID != "one" || got.Version != "1.2" || got.MaxClientCnxns != 0 || got.MaxBuffer != 2000 || !got.KeepsDepartures ||

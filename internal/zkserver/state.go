@@ -2,40 +2,65 @@ package zkserver
 
 import (
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
+// servingState holds the server's serving.State, and those of its inputs that no other component owns.
+type servingState struct {
+	// mu serializes Server.step, so that the components always follow the latest state. Readers do not take it.
+	mu sync.Mutex
+	// current is never nil. After New, only Server.step replaces it.
+	current atomic.Pointer[serving.State]
+	// unleased is serving.Facts.Unleased in nanoseconds. Only the watchdog writes it.
+	unleased atomic.Int64
+	withheld health // see Server.Withhold
+	aside    health // see Server.StepAside
+}
+
+func (st *servingState) mode() serving.Mode { return st.current.Load().Mode }
+
 // facts takes no lock that is held during I/O, so it works even if the rest of the server hangs.
 func (s *Server) facts() serving.Facts {
 	return serving.Facts{
-		Tick: s.cfg.TickTime, Silence: s.silence(), Unconfirmed: time.Since(s.confirmed.Time()),
-		Unanswered: s.gauges.silence(), Journal: s.committer.JournalStall(), Unleased: time.Duration(s.unleased.Load()),
-		Probe: s.probed.get(), Lease: s.sessions.Alive(), Slack: s.slack(),
-		Withheld: s.withheld.get(), Aside: s.aside.get(), Retired: s.store.reason(),
-		Copy: s.replica.Source() != nil, Listening: s.listening.Load() || !s.cfg.AwaitListener, Stopping: s.stopped(),
+		Tick:        s.cfg.TickTime,
+		Silence:     s.probes.silence(),
+		Unconfirmed: time.Since(s.confirmed.Time()),
+		Unanswered:  s.probes.sinceAnswer(),
+		Journal:     s.committer.JournalStall(),
+		Unleased:    time.Duration(s.state.unleased.Load()),
+		Probe:       s.probes.lastErr.get(),
+		Lease:       s.sessions.Alive(),
+		Slack:       s.slack(),
+		Withheld:    s.state.withheld.get(),
+		Aside:       s.state.aside.get(),
+		Retired:     s.store.reason(),
+		Copy:        s.replica.Source() != nil,
+		Listening:   s.listeners.listening.Load() || !s.cfg.AwaitListener,
+		Stopping:    s.listeners.stopped(),
 	}
 }
 
-func (s *Server) duties() serving.Duties { return s.state.Load().Duties(s.facts()) }
+func (s *Server) duties() serving.Duties { return s.state.current.Load().Duties(s.facts()) }
 
 // Suspended returns why the server has disconnected its clients. It is nil while they only have to wait.
-func (s *Server) Suspended() error { return s.state.Load().Why }
+func (s *Server) Suspended() error { return s.state.current.Load().Why }
 
 // step is the only function that changes whether clients are served.
 func (s *Server) step(e serving.Event) {
-	s.switching.Lock()
-	old, f := *s.state.Load(), s.facts()
+	s.state.mu.Lock()
+	old, f := *s.state.current.Load(), s.facts()
 	next := old.Next(e, f)
-	s.countOutage(next.Mode, max(f.Journal, f.Silence))
+	s.outages.update(next.Mode, max(f.Journal, f.Silence), s.limits.Stale)
 	if next.Mode == serving.Open && old.Mode != serving.Open {
 		s.sessions.Refresh() // before they age again
 	}
-	s.state.Store(&next)
+	s.state.current.Store(&next)
 	s.perform(next.Duties(f))
-	s.switching.Unlock()
+	s.state.mu.Unlock()
 	s.logStep(old, next, f) // last, because the log may be on the disk that hangs
 }
 
@@ -52,18 +77,6 @@ func (s *Server) perform(d serving.Duties) {
 		s.hub.Suspend()
 	}
 	s.sessions.StandAside(d.Sheds)
-}
-
-// countOutage keeps the record of outages. A long stall is one, too, although the clients stay connected.
-func (s *Server) countOutage(mode serving.Mode, stall time.Duration) {
-	switch now := time.Now(); {
-	case mode == serving.Copy, mode == serving.Copying:
-		s.gauges.away.standBy(now)
-	case mode != serving.Open, stall >= s.limits.Stale:
-		s.gauges.away.begin(now.Add(-stall), now)
-	default:
-		s.gauges.away.end(now)
-	}
 }
 
 func (s *Server) logStep(old, next serving.State, f serving.Facts) {
@@ -90,9 +103,9 @@ func (s *Server) logStep(old, next serving.State, f serving.Facts) {
 func (s *Server) watchdog() {
 	interval := min(probeInterval, s.cfg.TickTime/4) / 2
 	for wait(s.ctx, interval) {
-		s.unleased.Add(int64(interval)) // counted in rounds, so that a pause of this process adds nothing
+		s.state.unleased.Add(int64(interval)) // counted in rounds, so that a pause of this process adds nothing
 		if s.sessions.Alive() == nil {
-			s.unleased.Store(0)
+			s.state.unleased.Store(0)
 		}
 		s.step(serving.Tick)
 	}
@@ -100,7 +113,7 @@ func (s *Server) watchdog() {
 
 // Delays returns for how long the process has paused lately, and for how long the store has been slow.
 func (s *Server) Delays() (process, store time.Duration) {
-	return s.pauses.Total(), max(s.waits.Total(), min(s.silence(), s.limits.Stale))
+	return s.outages.pauses.Total(), max(s.probes.delays.Total(), min(s.probes.silence(), s.limits.Stale))
 }
 
 // health holds an error, or nil, without a lock.
