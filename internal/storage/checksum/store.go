@@ -1,6 +1,7 @@
 package checksum
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -243,4 +244,67 @@ func (s *Store) head() store.Compare {
 		return store.Compare{}
 	}
 	return store.Compare{Key: record.HeadKey, ModRevision: s.ledger.headRev, Value: s.ledger.head}
+}
+
+// ledger holds the checksum of each covered key at one revision, so that a writer can compute the
+// next total without reading the store.
+type ledger struct {
+	sums    map[store.Key]uint32
+	total   uint64
+	sealed  bool // the stored seal matches total
+	rev     store.Revision
+	head    []byte         // the value of record.HeadKey
+	headRev store.Revision // its ModRevision; 0 if the key does not exist
+}
+
+// totalAfter returns what the total would be after edits, which must not contain a key twice.
+func (l *ledger) totalAfter(edits []edit) uint64 {
+	total := l.total + changeOf(edits)
+	for _, e := range edits {
+		total -= uint64(l.sums[e.key])
+	}
+	return total
+}
+
+// apply moves the ledger to rev.
+func (l *ledger) apply(edits []edit, rev store.Revision) {
+	l.total, l.rev = l.totalAfter(edits), rev
+	for _, e := range edits {
+		if e.deleted {
+			delete(l.sums, e.key)
+		} else {
+			l.sums[e.key] = e.sum
+		}
+		if e.key == record.HeadKey {
+			if l.head, l.headRev = e.value, rev; e.deleted {
+				l.headRev = 0
+			}
+		}
+	}
+}
+
+type afterKey struct{}
+
+// After returns the context for the Commit of a transaction that builds on others whose outcome is still open. Each
+// transaction must compare the head that the one before it writes, and the first must compare a stored head.
+func After(ctx context.Context, earlier []store.Txn) context.Context {
+	if len(earlier) == 0 {
+		return ctx
+	}
+	return context.WithValue(ctx, afterKey{}, earlier)
+}
+
+// withEarlier adds the edits of the transactions in ctx to those of txn, and returns the head on which they all build.
+// The last edit of a key wins. So the total is the same, however many of these transactions the ledger has seen.
+func withEarlier(ctx context.Context, txn store.Txn, edits []edit) (all []edit, base store.Revision) {
+	earlier, _ := ctx.Value(afterKey{}).([]store.Txn)
+	if len(earlier) == 0 {
+		return edits, baseOf(txn)
+	}
+	all = slices.Clone(edits)
+	for _, t := range slices.Backward(earlier) {
+		all = append(all, editsOf(t.Ops)...)
+	}
+	slices.SortStableFunc(all, func(a, b edit) int { return cmp.Compare(a.key, b.key) })
+	return slices.CompactFunc(all, func(a, b edit) bool { return a.key == b.key }), baseOf(earlier[0])
 }

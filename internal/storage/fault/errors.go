@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
@@ -56,3 +57,17 @@ func (n NoSpace) Error() string { return n.Reason.Error() }
 
 // Unwrap returns the reason.
 func (n NoSpace) Unwrap() error { return n.Reason }
+
+// Latest holds the current state of a problem that comes and goes. Its zero value holds nil.
+type Latest struct{ last atomic.Pointer[error] }
+
+// Set replaces the problem. nil means that there is none.
+func (p *Latest) Set(err error) { p.last.Store(&err) }
+
+// Get returns the problem, or nil.
+func (p *Latest) Get() error {
+	if err := p.last.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

@@ -1,5 +1,3 @@
-// Package rescue words what an operator must do when an external etcd has lost data. The source of truth is
-// docs/etcd.md. The package has no state.
 package fault
 
 import (

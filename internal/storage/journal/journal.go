@@ -3,8 +3,11 @@ package journal
 import (
 	"crypto/rand"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
+	"slices"
 
 	"github.com/ncw/directio"
 
@@ -97,4 +100,127 @@ func (j *Journal) write(f File, at int64) error {
 		return fmt.Errorf("write to the journal: %w", err)
 	}
 	return nil
+}
+
+const (
+	blockBytes   = 4 << 10
+	sectorBytes  = 512
+	payloadBytes = sectorBytes - crc32.Size // the part of a sector that holds data
+	headerBytes  = 20
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// format is a version of the file format.
+type format struct {
+	ownerMagic, recordMagic string
+	payload                 int // the bytes of a sector that hold data
+}
+
+var (
+	current = format{"hqjF", "hqjR", payloadBytes}
+	former  = format{"hqjf", "hqjr", sectorBytes}
+)
+
+// size returns how many bytes of a file an entry with length bytes of content occupies.
+func (f format) size(length int) int64 {
+	perBlock := int64(blockBytes / sectorBytes * f.payload)
+	return (headerBytes + int64(length) + perBlock - 1) / perBlock * blockBytes
+}
+
+// Blank fills b with the content of unused blocks. The length of b must be a multiple of the block size.
+func Blank(b []byte) {
+	clear(b)
+	seal(b)
+}
+
+// seal writes the checksum of each sector of b.
+func seal(b []byte) {
+	for s := range slices.Chunk(b, sectorBytes) {
+		binary.BigEndian.PutUint32(s[payloadBytes:], crc32.Checksum(s[:payloadBytes], castagnoli))
+	}
+}
+
+func sealed(s []byte) bool {
+	return binary.BigEndian.Uint32(s[payloadBytes:]) == crc32.Checksum(s[:payloadBytes], castagnoli)
+}
+
+// encode writes an entry to b, which must have the length that format.size returns.
+func encode(b []byte, magic string, id uint64, content []byte) {
+	clear(b)
+	copy(b, magic)
+	binary.BigEndian.PutUint64(b[8:], id)
+	binary.BigEndian.PutUint32(b[16:], uint32(len(content)))
+	binary.BigEndian.PutUint32(b[4:], entrySum(b, content))
+	content = content[copy(b[headerBytes:payloadBytes], content):]
+	for at := sectorBytes; len(content) > 0; at += sectorBytes {
+		content = content[copy(b[at:at+payloadBytes], content):]
+	}
+	seal(b)
+}
+
+func entrySum(head, content []byte) uint32 {
+	return crc32.Update(crc32.Checksum(head[8:headerBytes], castagnoli), castagnoli, content)
+}
+
+// entry is a record, or the owner's entry in the first block. Each begins at a block boundary.
+type entry struct {
+	id      uint64
+	content []byte
+}
+
+var (
+	// errNoEntry means that no complete entry begins at a block, and that there is no sign of a lost one.
+	errNoEntry = errors.New("no entry")
+	// errBadSector means that a sector has a wrong checksum.
+	errBadSector = errors.New("a sector is damaged")
+)
+
+// read returns the entry that begins at offset at. Errors other than errNoEntry and errBadSector come from the disk.
+func (f format) read(file File, magic string, at int64) (e entry, err error) {
+	b, err := f.sectors(file, at, 1)
+	if err != nil {
+		return e, err
+	}
+	const maxContentBytes = 1 << 30
+	length := binary.BigEndian.Uint32(b[16:])
+	if string(b[:4]) != magic || length > maxContentBytes {
+		return e, errNoEntry
+	}
+	end := headerBytes + int(length)
+	if end > len(b) {
+		if b, err = f.sectors(file, at, (end+f.payload-1)/f.payload); err != nil {
+			return e, err
+		}
+	}
+	if entrySum(b, b[headerBytes:end]) != binary.BigEndian.Uint32(b[4:]) {
+		return e, errNoEntry
+	}
+	return entry{binary.BigEndian.Uint64(b[8:]), b[headerBytes:end]}, nil
+}
+
+// sectors reads n sectors and returns their payload.
+func (f format) sectors(file File, at int64, n int) ([]byte, error) {
+	b := make([]byte, n*sectorBytes)
+	if got, err := file.ReadAt(b, at); got < len(b) {
+		if errors.Is(err, io.EOF) {
+			err = errNoEntry
+		}
+		return nil, err
+	}
+	if f == former {
+		return b, nil
+	}
+	for i := range n {
+		s := b[i*sectorBytes:][:sectorBytes]
+		switch {
+		case sealed(s):
+			copy(b[i*payloadBytes:], s[:payloadBytes])
+		case at+int64(i)*sectorBytes < Size:
+			return nil, errBadSector
+		default: // beyond Size nothing was blanked: a very large record was extending the file
+			return nil, errNoEntry
+		}
+	}
+	return b[:n*payloadBytes], nil
 }

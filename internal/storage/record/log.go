@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/hquorum/hquorum/shim/store"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
@@ -289,4 +290,38 @@ func (x *decoder) pathOf() znode.Path {
 	}
 	x.path = x.path[:shared] + string(rest)
 	return znode.Path(x.path)
+}
+
+// Ops returns the operations that append r to the log and make it the head.
+func (r *Record) Ops() []store.Op { return appendOps(r.Head, r.Append(nil)) }
+
+// Ops returns the operations that append j to the log as one record and make it the head.
+func (j *Joined) Ops() []store.Op { return appendOps(j.Head, j.Append(nil)) }
+
+func appendOps(h Head, encoded []byte) []store.Op {
+	return []store.Op{
+		{Key: HeadKey, Value: h.Append(nil)},
+		{Key: store.Key(LogKey(h.Zxid)), Value: encoded},
+	}
+}
+
+// Writer names the committer that has written a Record. Its own encoding is that of format 1,
+// where it stands under WriterKey.
+type Writer struct {
+	// ID is unique to the life of one committer.
+	ID string
+	// Address, host:port, is where it takes the writes of others; empty: it takes none.
+	Address string
+}
+
+// beforeAddress stands between the ID, which never has it, and the Address.
+const beforeAddress = 0
+
+// Append encodes w behind dst.
+func (w Writer) Append(dst []byte) []byte {
+	dst = append(append(dst, version), w.ID...)
+	if w.Address != "" {
+		dst = append(append(dst, beforeAddress), w.Address...)
+	}
+	return dst
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"github.com/hquorum/hquorum/shim/znode"
 )
@@ -96,4 +97,78 @@ func DecodeMeta(b []byte) (Meta, error) {
 	c := open(b)
 	m := Meta{Base: c.zxid(), Cluster: c.uvarint(), Time: c.int64()}
 	return decoded(&c, m)
+}
+
+// In format 1, which snapshots still have, a zxid is base + (etcd revision << 12 | position in the etcd Txn). One that
+// was stored with the revision that it names is pending: a negative number that holds only the position.
+
+// MaxPosition is the highest position of a transaction within one etcd Txn.
+const MaxPosition = 1<<12 - 1
+
+// PendingZxid returns the zxid of the transaction at pos in the Txn that stores it.
+func PendingZxid(pos int) znode.Zxid { return znode.Zxid(^pos) }
+
+// ResolveZxid turns a pending zxid into the final one, given the stored base and the etcd revision that holds it. It
+// returns a final zxid as it is.
+func ResolveZxid(z, base znode.Zxid, revision int64) znode.Zxid {
+	if z >= 0 {
+		return z
+	}
+	return base + znode.Zxid(revision<<12|int64(^z))
+}
+
+// LastZxid returns the highest zxid that revision can hold.
+func LastZxid(base znode.Zxid, revision int64) znode.Zxid {
+	return base + znode.Zxid(revision<<12|MaxPosition)
+}
+
+// CopySource marks the tree as a copy of a ZooKeeper that still serves its clients. While it is stored, only
+// the process that copies may write.
+type CopySource struct {
+	// Since is when copying began, in milliseconds since the Unix epoch.
+	Since int64
+	// Servers lists the ZooKeeper's servers as in its zoo.cfg, or is the address of a standalone server. It
+	// is empty if the tree is about to move back to a ZooKeeper.
+	Servers string
+}
+
+// serverHostPattern finds the host in a line such as server.1=host:2888:3888.
+var serverHostPattern = regexp.MustCompile(`(?m)^server\.[^=]+=\[?(.+?)\]?:\d+:\d+$`)
+
+// Names returns the hosts of an ensemble's servers, or the address of a standalone ZooKeeper.
+func (s CopySource) Names() []string {
+	var names []string
+	for _, found := range serverHostPattern.FindAllStringSubmatch(s.Servers, -1) {
+		names = append(names, found[1])
+	}
+	if names == nil && s.Servers != "" {
+		return []string{s.Servers}
+	}
+	return names
+}
+
+// Append appends the encoding of s to dst.
+func (s CopySource) Append(dst []byte) []byte {
+	return append(binary.AppendVarint(append(dst, version), s.Since), s.Servers...)
+}
+
+// DecodeCopySource decodes the output of CopySource.Append.
+func DecodeCopySource(b []byte) (CopySource, error) {
+	c := open(b)
+	s := CopySource{Since: c.int64(), Servers: string(c.rest())}
+	return decoded(&c, s)
+}
+
+// Secret authenticates the servers of a store to each other when one forwards its writes to another.
+type Secret [32]byte
+
+// Append appends the encoding of s to dst.
+func (s Secret) Append(dst []byte) []byte { return append(append(dst, version), s[:]...) }
+
+// DecodeSecret decodes the output of Secret.Append.
+func DecodeSecret(b []byte) (Secret, error) {
+	c := open(b)
+	var s Secret
+	copy(s[:], c.take(len(s)))
+	return decoded(&c, s)
 }

@@ -1,8 +1,14 @@
 package relay
 
 import (
+	"cmp"
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
 	"net"
 	"strconv"
 	"time"
@@ -39,4 +45,103 @@ func (t Trust) handshake(ctx context.Context, nc net.Conn, side func(net.Conn, *
 	defer cancel()
 	conn := side(nc, config)
 	return conn, conn.HandshakeContext(ctx)
+}
+
+// certifiedName is the server name in the hello of a server that has a member's certificate. Release 1.8.0
+// reads it.
+const certifiedName = "member.hquorum"
+
+var (
+	errWrongSecret = errors.New("relay: the other side does not know the secret")
+	errNoSecret    = errors.New("relay: the store holds no secret yet")
+	errKeyRetired  = errors.New("relay: the other side has no member's certificate")
+)
+
+// Members holds the credentials with which the members of a quorum recognise each other at their peer ports.
+type Members struct {
+	Certificate func() (*tls.Certificate, error)
+	Authorities *x509.CertPool
+}
+
+// Listener is a listener whose callers must be Members.
+type Listener struct {
+	net.Listener
+	Members *Members
+}
+
+// MembersOf returns the Members of a Listener, and nil for any other listener.
+func MembersOf(l net.Listener) *Members {
+	guarded, _ := l.(Listener)
+	return guarded.Members
+}
+
+// Trust decides how servers prove who they are.
+type Trust struct {
+	// Secret returns the secret in the store, or nil if there is none. It never changes, and every copy of the data
+	// has it.
+	Secret func() *record.Secret
+	// Members replaces Secret, unless it is nil.
+	Members *Members
+}
+
+// config returns the TLS configuration for either side of one connection.
+func (t Trust) config(protocol string) (*tls.Config, error) {
+	secret := t.Secret()
+	if secret == nil {
+		return nil, errNoSecret
+	}
+	p := &proof{members: t.Members, key: ed25519.NewKeyFromSeed(secret[:])}
+	config := &tls.Config{
+		MinVersion:                  tls.VersionTLS13,
+		NextProtos:                  []string{protocol},
+		GetCertificate:              func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.present() },
+		GetClientCertificate:        func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return p.present() },
+		ClientAuth:                  tls.RequireAnyClientCert,
+		InsecureSkipVerify:          true, //nolint:gosec // VerifyConnection checks the certificate
+		VerifyConnection:            p.verify,
+		SessionTicketsDisabled:      true,
+		DynamicRecordSizingDisabled: true,
+	}
+	if t.Members != nil {
+		config.ServerName = certifiedName
+	}
+	return config, nil
+}
+
+// proof is one side's part in a handshake.
+type proof struct {
+	members *Members
+	key     ed25519.PrivateKey
+}
+
+func (p *proof) present() (*tls.Certificate, error) {
+	if p.members != nil {
+		return p.members.Certificate()
+	}
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, p.key.Public(), p.key)
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: p.key}, err
+}
+
+func (p *proof) verify(state tls.ConnectionState) error {
+	leaf := state.PeerCertificates[0]
+	if p.key.Public().(ed25519.PublicKey).Equal(leaf.PublicKey) {
+		if p.members != nil {
+			return errKeyRetired
+		}
+		return nil
+	}
+	if p.members == nil {
+		return errWrongSecret
+	}
+	o := x509.VerifyOptions{
+		Roots: cmp.Or(p.members.Authorities, x509.NewCertPool()), Intermediates: x509.NewCertPool(),
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	for _, link := range state.PeerCertificates[1:] {
+		o.Intermediates.AddCert(link)
+	}
+	if _, err := leaf.Verify(o); err != nil {
+		return fmt.Errorf("%w: %w", errWrongSecret, err)
+	}
+	return nil
 }

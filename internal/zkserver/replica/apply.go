@@ -2,6 +2,8 @@ package replica
 
 import (
 	"fmt"
+	"runtime"
+	"slices"
 
 	"github.com/hquorum/hquorum/internal/storage/record"
 	"github.com/hquorum/hquorum/internal/zkserver/tree"
@@ -232,4 +234,53 @@ func (r *Replica) addQuota(p znode.Path, data []byte) {
 	if err := r.view.addQuota(p, data); err != nil {
 		r.log.Warn().Err(err).Str("path", string(p)).Msg("the limits of a quota cannot be read; nothing is limited")
 	}
+}
+
+// lastParent is the znode whose children the current record has changed last. A record often changes many children of
+// one znode. No reader sees the tree in between, so one copy of the parent, and one search for its page, serve all.
+type lastParent struct {
+	node *tree.Node
+	part int // its index in pages.parts
+}
+
+// changeParent updates the znode n at p, which has gained or lost a child.
+func (r *Replica) changeParent(p znode.Path, n *node, zxid znode.Zxid, change func(*tree.Node, znode.Zxid)) {
+	v := r.view
+	if n.Node != r.lastParent.node {
+		next := *n.Node
+		n.Node = &next
+		r.lastParent = lastParent{n.Node, v.pages.find(record.PositionOf(p))}
+	}
+	v.digest -= n.hash()
+	change(n.Node, zxid)
+	v.digest += n.hash()
+	v.pages.parts[r.lastParent.part].markChanged(zxid)
+}
+
+// Prefetch loads the znodes at paths into the CPU's cache, for a caller that is about to process them one by one. Its
+// loops are so short that the CPU overlaps several cache misses.
+func (v *View) Prefetch(paths []znode.Path) {
+	var found [32]*node
+	for some := range slices.Chunk(paths, len(found)) {
+		for i, p := range some {
+			found[i] = v.nodes[p]
+		}
+		for _, n := range found[:len(some)] {
+			if n != nil {
+				runtime.KeepAlive(len(n.Data) + int(n.Pzxid)) // touch the first field and the last
+			}
+		}
+	}
+}
+
+// prefetch calls Prefetch for the znodes that rec changes.
+func (r *Replica) prefetch(rec *record.Record) {
+	for i := range rec.Txns {
+		for j := range rec.Txns[i].Changes {
+			r.paths = append(r.paths, rec.Txns[i].Changes[j].Path)
+		}
+	}
+	r.view.Prefetch(r.paths)
+	clear(r.paths)
+	r.paths = r.paths[:0]
 }
