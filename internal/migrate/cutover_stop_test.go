@@ -7,6 +7,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/migrate/mirror"
 	"github.com/hquorum/hquorum/internal/zkclient/ensemble"
+	"github.com/hquorum/hquorum/internal/zkclient/observer"
 )
 
 // The leader confirms that the copy is complete, and its connection ends before the next probe. If it has only
@@ -47,6 +48,94 @@ func TestProofStartsOverAfterAPause(t *testing.T) {
 		}
 		if got := p.gone.Sub(began); got != want {
 			t.Errorf("after a gap of %v, the majority is gone since %v; want %v", gap, got, want)
+		}
+	}
+}
+
+// TestProof runs scenarios with three servers, of which the third leads. Each gives the times at which servers
+// were seen to have stopped, and the final evidence about the leader. Times are in milliseconds; 0 means never.
+func TestProof(t *testing.T) {
+	const never = 0
+	begin := time.Now()
+	at := func(ms int) time.Time {
+		if ms == never {
+			return time.Time{}
+		}
+		return begin.Add(time.Duration(ms) * time.Millisecond)
+	}
+	voters := ensemble.ParseVoters("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2")
+	for _, c := range []struct {
+		story            string
+		stopped          map[int]string // at which time which servers had stopped
+		led, told        int            // see observer.Answers
+		ended            int
+		last, all, wrong bool
+	}{
+		{
+			story:   "one after the other, the leader last, under writes",
+			stopped: map[int]string{1000: "1", 9000: "1 2"}, led: 8990, told: 9050, ended: 9300, last: true, all: true,
+		},
+		{
+			story:   "the same, and the leader ends before it has answered",
+			stopped: map[int]string{1000: "1", 9000: "1 2"}, led: 8990, told: 8990, ended: 9001, last: true,
+		},
+		{
+			story:   "the leader second: the other one may have acknowledged something with it at the end",
+			stopped: map[int]string{1000: "1", 9000: "1 3"}, led: 8900, told: 8980, ended: 8990, last: true,
+		},
+		{
+			story:   "all at once",
+			stopped: map[int]string{9000: "1 2 3"}, led: 8900, told: 8980, ended: 8990, last: true,
+		},
+		{
+			story:   "both others at once, and the leader ends at its next tick",
+			stopped: map[int]string{9000: "1 2"}, led: 8960, told: 9050, ended: 11_300, last: true, all: true,
+		},
+		{
+			story:   "both others at once, and the leader is still connected",
+			stopped: map[int]string{9000: "1 2"}, led: 8960, told: 9050, last: true, all: true,
+		},
+		{
+			story:   "the same, and it was not followed for a while",
+			stopped: map[int]string{9000: "1 2"}, led: 6000, told: 9050, all: true,
+		},
+		{
+			story:   "the leader first, and the others 300 ms later, which is enough to elect one of them",
+			stopped: map[int]string{1000: "3", 1300: "1 2 3"}, led: 980, told: 980, ended: 1000,
+		},
+		{
+			story:   "the leader stands still, and the others write before they stop",
+			stopped: map[int]string{9000: "1", 9500: "1 2"}, led: 1000, told: 1000, ended: 16_000,
+		},
+		{
+			story:   "the same, and it wakes when they have stopped",
+			stopped: map[int]string{9000: "1", 9500: "1 2"}, led: 1000, told: 9600, ended: 9700, all: true,
+		},
+		{
+			story:   "the leader first: the others had time to elect one of them",
+			stopped: map[int]string{1000: "3", 1500: "1 3"}, led: 980, told: 980, ended: 1000,
+		},
+		{
+			story:   "a server seems to have stopped, and acknowledges",
+			stopped: map[int]string{1000: "1", 9000: "1 2"}, led: 9100, told: 9100, ended: 9300, last: true, all: true, wrong: true,
+		},
+	} {
+		var p proof
+		for ms := 10; ms <= 20_000; ms += 10 {
+			var stopped string
+			for since, servers := range c.stopped {
+				if ms >= since && len(servers) > len(stopped) {
+					stopped = servers
+				}
+			}
+			p.update(at(ms), voters, voters.Servers[2], func(s ensemble.Server) bool {
+				return strings.Contains(stopped, s.ID)
+			})
+		}
+		e := mirror.Evidence{Answers: observer.Answers{Led: at(c.led), Answered: at(c.told)}, Ended: at(c.ended)}
+		last, all, wrong := p.noLaterLeader(e), p.allReceived(e), p.refuted(e)
+		if last != c.last || all != c.all || wrong != c.wrong {
+			t.Errorf("%s: the last leader %v, all told %v, refuted %v", c.story, last, all, wrong)
 		}
 	}
 }

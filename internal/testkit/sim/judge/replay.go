@@ -3,6 +3,7 @@ package judge
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -293,4 +294,112 @@ func (s step) String() string {
 		fmt.Fprintf(&b, "note %d on %s of %#x", s.kind, s.path, s.owner)
 	}
 	return b.String()
+}
+
+// pages checks that stored pages match the tree. The first pages define the initial tree.
+func (j *court) pages(c *Change, pages []*page) bool {
+	for _, p := range pages {
+		if len(j.bounds) == 0 {
+			for _, path := range slices.Sorted(maps.Keys(p.nodes)) {
+				j.tree.put(path, 0, p.nodes[path])
+			}
+			continue
+		}
+		if path, ok := j.samePage(p); !ok {
+			j.find(Violation{Property: "P19", Seq: c.Seq, Path: path}, "revision %d has a page from %q to %q as of %#x, where %q is not as it was then",
+				c.Revision, p.from, p.to, p.at, path)
+			return false
+		}
+	}
+	return true
+}
+
+// samePage reports whether a page matches the tree as it was then. If not, it returns a path that differs.
+func (j *court) samePage(p *page) (path string, ok bool) {
+	then := j.tree.at(p.at)
+	for _, path := range then.paths() {
+		if is := place(path) >= place(p.from) && (p.to == "" || place(path) < place(p.to)); is != (p.nodes[path] != nil) {
+			return path, false
+		}
+	}
+	for path, got := range p.nodes {
+		want := then.get(path)
+		if want == nil || !same(got, want) || got.creates != want.creates || got.pzxid != want.pzxid {
+			return path, false
+		}
+	}
+	return "", true
+}
+
+// place returns a key that sorts paths as pages do: children come right after their parent.
+func place(path string) string { return strings.ReplaceAll(path, "/", "\x00") }
+
+// Causes of a stored departure.
+const (
+	causeClosed = 1 + iota
+	causeExpired
+	causeWithdrawn
+	causeDeleted
+	causeShimDied
+)
+
+// departures checks that the log records who created each ephemeral znode, and why it was deleted.
+func (j *court) departures() {
+	if !j.h.Noted {
+		return
+	}
+	for _, c := range j.h.Changes {
+		s, err := decodeChange(c)
+		if err != nil || s.log == nil {
+			continue // replay has reported any error
+		}
+		for i := range s.log.txns {
+			j.noted(&c, &s.log.txns[i])
+		}
+	}
+}
+
+// noted checks the arrivals and departures of one transaction.
+func (j *court) noted(c *Change, t *txn) {
+	type owned struct { // a transaction may delete a znode, create it and delete it again
+		path  string
+		owner int64
+	}
+	came, went, ends := map[string]int64{}, map[owned]byte{}, false
+	for _, s := range t.steps {
+		switch s.kind {
+		case arrivalSet:
+			came[s.path] = s.owner
+		case departureSet:
+			went[owned{s.path, s.owner}] = s.cause
+		case sessionEnded:
+			ends = true
+		default:
+		}
+	}
+	before, after := j.tree.at(t.zxid-1), j.tree.at(t.zxid)
+	for _, s := range t.steps {
+		v := Violation{Property: "P16", Seq: c.Seq, Path: s.path}
+		switch was, is := before.get(s.path), after.get(s.path); {
+		case s.kind == created && is != nil && is.ephemeral() && came[s.path] != is.owner:
+			j.find(v, "at %#x nobody says who made it", t.zxid)
+		case s.kind != deleted || was == nil || !was.ephemeral():
+		case !fits(went[owned{s.path, was.owner}], ends, t.session == was.owner):
+			j.find(v, "at %#x it goes with cause %d; its session ends: %v; its owner asks: %v", t.zxid, went[owned{s.path, was.owner}], ends, t.session == was.owner)
+		}
+	}
+}
+
+// fits reports whether cause is right for a deletion. ends says that the transaction ends a
+// session, and own that the znode's owner sent it.
+func fits(cause byte, ends, own bool) bool {
+	switch cause {
+	case causeClosed, causeExpired, causeShimDied:
+		return ends
+	case causeWithdrawn:
+		return !ends && own
+	case causeDeleted:
+		return !ends && !own
+	}
+	return false
 }

@@ -40,3 +40,22 @@ type Departures[Row any] struct {
 	// Withheld means that rows were left out because of ACLs.
 	Withheld bool `json:"withheld,omitempty"`
 }
+
+// OriginsPath is an extension of hquorum. A getData of it returns Origins as JSON. It has an empty name, so nobody can
+// create a znode there, and ZooKeeper always answers NoNode.
+const OriginsPath znode.Path = "/zookeeper/origins//"
+
+// Origins holds the host:port from which the sessions of masters and region servers last connected.
+type Origins map[znode.SessionID]string
+
+// OwnerPrefix is an extension of hquorum. A getData of this prefix plus the path of a znode returns that znode's Stat,
+// and says whether its owner is connected. No listing shows such a path, and ZooKeeper answers NoNode.
+const OwnerPrefix = "/zookeeper/owner"
+
+// The data of a path below OwnerPrefix.
+const (
+	// OwnerConnected means that the owner has a connection to the quorum, or may have one.
+	OwnerConnected = "connected"
+	// OwnerAbsent means that the owner has no connection, or that the znode has no owner.
+	OwnerAbsent = "absent"
+)
