@@ -19,6 +19,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
+// This file validates the options as a whole, after all sources have been read. Single values are parsed in values.go.
+
 // sessionTimeoutLimit is the upper bound of --max-session-timeout.
 const sessionTimeoutLimit = 24 * time.Hour
 
@@ -52,12 +54,14 @@ func (o *Options) Check() error {
 	switch {
 	case o.Pprof && o.AdminListen == "":
 		return fmt.Errorf("--pprof needs --admin-listen: profiles are served there")
-	case !traceable(o.TraceEndpoint):
-		return fmt.Errorf("--trace-endpoint is not the URL of an OTLP/gRPC receiver, such as http://127.0.0.1:4317; give secrets in OTEL_EXPORTER_OTLP_HEADERS")
+	case !isTraceEndpoint(o.TraceEndpoint):
+		return fmt.Errorf("--trace-endpoint is not the URL of an OTLP/gRPC receiver, such as http://127.0.0.1:4317; " +
+			"give secrets in OTEL_EXPORTER_OTLP_HEADERS")
 	case o.DataDir == "":
 		return fmt.Errorf("--data-dir is empty: name a directory")
 	case o.Embedded() && (o.External.TLS.CA != "" || o.External.TLS.Cert != "" || o.External.User != ""):
-		return fmt.Errorf("--etcd-cacert, --etcd-cert and --etcd-user need --etcd-endpoints: the embedded etcd has no client port")
+		return fmt.Errorf("--etcd-cacert, --etcd-cert and --etcd-user need --etcd-endpoints: the embedded etcd has " +
+			"no client port")
 	case o.External.Password != "" && o.External.PasswordFile != "":
 		return fmt.Errorf("--etcd-password and --etcd-password-file both set the password: give one of them")
 	case (o.External.TLS.Cert == "") != (o.External.TLS.Key == ""):
@@ -94,8 +98,8 @@ func (o *Options) MinSession() time.Duration {
 	return 2 * o.TickTime
 }
 
-// traceable reports whether endpoint is empty, or an HTTP or HTTPS URL without credentials.
-func traceable(endpoint string) bool {
+// isTraceEndpoint reports whether endpoint is empty, or an HTTP or HTTPS URL without credentials.
+func isTraceEndpoint(endpoint string) bool {
 	if endpoint == "" {
 		return true
 	}
@@ -111,7 +115,10 @@ func (o *Options) checkAddresses() error {
 	for _, option := range []struct {
 		flag      string
 		addresses []string
-	}{{"--listen", o.Listen}, {"--listen-tls", o.TLS.Listen}, {"--admin-listen", admin}, {"--etcd-endpoints", o.External.Endpoints}} {
+	}{
+		{"--listen", o.Listen}, {"--listen-tls", o.TLS.Listen}, {"--admin-listen", admin},
+		{"--etcd-endpoints", o.External.Endpoints},
+	} {
 		for _, address := range option.addresses {
 			if option.flag == "--etcd-endpoints" {
 				address = strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://")
@@ -134,7 +141,8 @@ func checkAddress(flag, address string) error {
 	}
 	if err != nil {
 		if strings.Count(address, ":") > 1 {
-			return fmt.Errorf("%s %q is not host:port; put an IPv6 address in brackets, such as [::1]:2181", flag, address)
+			return fmt.Errorf("%s %q is not host:port; put an IPv6 address in brackets, such as [::1]:2181", flag,
+				address)
 		}
 		return fmt.Errorf("%s %q is not host:port, such as 127.0.0.1:2181 or :2181", flag, address)
 	}
@@ -146,7 +154,8 @@ func checkDigest(digest string) error {
 	user, hash, ok := strings.Cut(digest, ":")
 	sum, err := base64.StdEncoding.DecodeString(hash)
 	if !ok || user == "" || err != nil || len(sum) != 20 {
-		return fmt.Errorf("--super-digest must be USER:<base64 of the SHA-1 of USER:password>, such as super:$(printf super:PASSWORD | openssl dgst -sha1 -binary | base64)")
+		return fmt.Errorf("--super-digest must be USER:<base64 of the SHA-1 of USER:password>, such as " +
+			"super:$(printf super:PASSWORD | openssl dgst -sha1 -binary | base64)")
 	}
 	return nil
 }
@@ -166,7 +175,7 @@ func (o *Options) Networks() (networks []netip.Prefix, err error) {
 	return networks, nil
 }
 
-// minUnreachableTimeout leaves the members time to try other ways to a machine, and to ask the master twice.
+// minUnreachableTimeout leaves the members time to try other routes to a machine, and to ask the master twice.
 const minUnreachableTimeout = 5 * time.Second
 
 func (o *Options) checkUnreachableTimeout() error {

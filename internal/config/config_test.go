@@ -172,15 +172,18 @@ func TestZooCfgMatters(t *testing.T) {
 	if err != nil || len(warnings) != 0 || o.DigestAuth || o.ReadOnlyMode || o.MaxCnxns != 7 {
 		t.Errorf("digest %v, read-only %v, connections %d, %q, %v", o.DigestAuth, o.ReadOnlyMode, o.MaxCnxns, warnings, err)
 	}
-	for key, difference := range zooDiffers {
+	for key, difference := range zooUnsupportedKeys {
 		_, warnings, err := fill(t, nil, nil, "", "zookeeper."+key+"=other\ninitLimit=5\n")
-		if err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "zookeeper."+key+": "+difference.how) || !strings.HasSuffix(warnings[1], "ignored: initLimit") {
+		if err != nil || len(warnings) != 2 ||
+			!strings.Contains(warnings[0], "zookeeper."+key+": "+difference.message) ||
+			!strings.HasSuffix(warnings[1], "ignored: initLimit") {
 			t.Errorf("%s: %q, %v", key, warnings, err)
 		}
-		if difference.unless == "" {
+		if difference.harmlessValues == "" {
 			continue
 		}
-		if _, warnings, err = fill(t, nil, nil, "", key+"="+difference.unless+"\n"); err != nil || len(warnings) != 1 || !strings.HasSuffix(warnings[0], "ignored: "+key) {
+		if _, warnings, err = fill(t, nil, nil, "", key+"="+difference.harmlessValues+"\n"); err != nil ||
+			len(warnings) != 1 || !strings.HasSuffix(warnings[0], "ignored: "+key) {
 			t.Errorf("%s as it is here: %q, %v", key, warnings, err)
 		}
 	}

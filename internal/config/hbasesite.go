@@ -23,6 +23,9 @@ import (
 	"github.com/hquorum/hquorum/internal/member/peers"
 )
 
+// This file lets --zoo-cfg name an hbase-site.xml. It derives the zoo.cfg that HBase would use for the ZooKeeper that
+// it manages, and has the parser for Hadoop's XML configuration format.
+
 // The settings in hbase-site.xml from which HBase configures the ZooKeeper that it runs (HQuorumPeer).
 const (
 	sitePrefix      = "hbase.zookeeper.property."
@@ -52,7 +55,7 @@ func (z *zooCfg) fromHBaseSite(text string) (*properties.Properties, error) {
 			z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s is ignored, because the file does not define %s",
 				z.path, name, reference.FindString(value)))
 		case name == siteQuorum:
-			if err := z.servers.takeQuorum(value); err != nil {
+			if err := z.servers.addQuorum(value); err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
 		case value != "":
@@ -61,10 +64,10 @@ func (z *zooCfg) fromHBaseSite(text string) (*properties.Properties, error) {
 	}
 	if len(cfg)+len(z.servers)+len(z.Warnings) == 0 {
 		return nil, errors.New("this XML file has no ZooKeeper settings (" + sitePrefix + "*); " +
-			cmp.Or(strings.Join(site.unread, "; "), "give the ZooKeeper's own zoo.cfg, or leave out --zoo-cfg to use "+
-				"the defaults"))
+			cmp.Or(strings.Join(site.warnings, "; "),
+				"give the ZooKeeper's own zoo.cfg, or leave out --zoo-cfg to use the defaults"))
 	}
-	z.Warnings = append(z.Warnings, site.unread...)
+	z.Warnings = append(z.Warnings, site.warnings...)
 	if strings.EqualFold(site.get(siteDistributed), "false") {
 		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s is false, so HBase's master starts a ZooKeeper of its "+
 			"own: set it to true", z.path, siteDistributed))
@@ -75,8 +78,8 @@ func (z *zooCfg) fromHBaseSite(text string) (*properties.Properties, error) {
 	return properties.LoadMap(cfg), nil
 }
 
-// takeQuorum records the servers of hbase.zookeeper.quorum, each of which is host or host:port.
-func (z zooServers) takeQuorum(list string) error {
+// addQuorum records the servers of hbase.zookeeper.quorum, each of which is host or host:port.
+func (z zooServers) addQuorum(list string) error {
 	list, _, _ = strings.Cut(list, "/") // a chroot path
 	for i, entry := range strings.Split(list, ",") {
 		if entry = strings.TrimSpace(entry); entry == "" {
@@ -86,8 +89,8 @@ func (z zooServers) takeQuorum(list string) error {
 		if net.ParseIP(entry) != nil {
 			server.host = entry
 		} else if server.host != strings.Trim(entry, "[]") {
-			_, server.called, _ = net.SplitHostPort(entry)
-			if port, err := strconv.ParseUint(server.called, 10, 16); err != nil || port == 0 {
+			_, server.quorumPort, _ = net.SplitHostPort(entry)
+			if port, err := strconv.ParseUint(server.quorumPort, 10, 16); err != nil || port == 0 {
 				return fmt.Errorf("%q is not a host or host:port; separate the servers with commas", entry)
 			}
 		}
@@ -96,17 +99,17 @@ func (z zooServers) takeQuorum(list string) error {
 	return nil
 }
 
-// calledPorts returns the ports at which HBase may call this machine. It returns none unless hbase.zookeeper.quorum
-// names a port.
-func (z *zooCfg) calledPorts(m peers.Machine) []string {
+// quorumPorts returns the ports on which HBase may connect to this machine. It returns none unless
+// hbase.zookeeper.quorum names a port.
+func (z *zooCfg) quorumPorts(m peers.Machine) []string {
 	portsOf := func(servers []zooServer) (ports []string) {
 		for _, s := range servers {
-			ports = append(ports, cmp.Or(s.called, bare(z.said["clientPort"]), "2181"))
+			ports = append(ports, cmp.Or(s.quorumPort, unquote(z.values["clientPort"]), "2181"))
 		}
 		return slices.Compact(slices.Sorted(slices.Values(ports)))
 	}
 	servers := z.servers.voters()
-	if !slices.ContainsFunc(servers, func(s zooServer) bool { return s.called != "" }) {
+	if !slices.ContainsFunc(servers, func(s zooServer) bool { return s.quorumPort != "" }) {
 		return nil
 	}
 	all := portsOf(servers)
@@ -122,31 +125,31 @@ func (z *zooCfg) calledPorts(m peers.Machine) []string {
 // followQuorumPort makes the server listen on the port that hbase.zookeeper.quorum names. If another setting has
 // chosen a different port, that one stays, with a warning, because something may forward between the two.
 func (z *zooCfg) followQuorumPort(set *pflag.FlagSet, origins map[string]string) error {
-	called := z.calledPorts(peers.ThisMachine())
-	isCalled := func(address string) bool {
+	ports := z.quorumPorts(peers.ThisMachine())
+	hasQuorumPort := func(address string) bool {
 		_, port, _ := net.SplitHostPort(address)
-		return slices.Contains(called, port)
+		return slices.Contains(ports, port)
 	}
 	addresses := strings.Trim(text(set.Lookup("listen").Value)+","+text(set.Lookup("listen-tls").Value), ",")
-	if len(called) == 0 || slices.ContainsFunc(strings.Split(addresses, ","), isCalled) {
+	if len(ports) == 0 || slices.ContainsFunc(strings.Split(addresses, ","), hasQuorumPort) {
 		return nil
 	}
-	if origins["listen"] != "" || len(called) > 1 {
+	if origins["listen"] != "" || len(ports) > 1 {
 		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: HBase calls port %s, but this server listens on %s: "+
-			"correct the port there, or set --listen", z.origin(serverLines), strings.Join(called, " or "), addresses))
+			"correct the port there, or set --listen", z.origin(serverLines), strings.Join(ports, " or "), addresses))
 		return nil
 	}
 	origins["listen"] = z.origin(serverLines)
-	return set.Set("listen", ":"+called[0])
+	return set.Set("listen", ":"+ports[0])
 }
 
 // hadoopXML holds the properties of an XML file and of the files that it includes. It follows the rules of Hadoop's
 // class Configuration, with which HBase reads hbase-site.xml.
 type hadoopXML struct {
-	values map[string]string
-	final  map[string]bool
-	open   []string // the files that are being read, the outermost first
-	unread []string // one message for each include that could not be read
+	values   map[string]string
+	final    map[string]bool
+	open     []string // the files that are being read, the outermost first
+	warnings []string // one message for each include that could not be read
 }
 
 // element is an XML element of any name.
@@ -197,7 +200,7 @@ func (h *hadoopXML) parse(path, text string) error {
 	// A property that is pasted after the end of the configuration is a common mistake.
 	if err := decoder.Decode(new(element)); !errors.Is(err, io.EOF) {
 		line, _ := decoder.InputPos()
-		h.unread = append(h.unread, fmt.Sprintf("%s:%d: the XML after </%s> is ignored, and HBase rejects it: "+
+		h.warnings = append(h.warnings, fmt.Sprintf("%s:%d: the XML after </%s> is ignored, and HBase rejects it: "+
 			"move it before that tag", path, line, root.XMLName.Local))
 	}
 	h.open = append(h.open, path)
@@ -206,14 +209,14 @@ func (h *hadoopXML) parse(path, text string) error {
 	return nil
 }
 
-// walk takes the properties and includes in the order of the file, at any depth.
+// walk processes the properties and includes in the order of the file, at any depth.
 func (h *hadoopXML) walk(elements ...element) {
 	for _, e := range elements {
 		switch e.XMLName.Local {
 		case "include":
 			h.include(e)
 		case "property":
-			h.take(e)
+			h.addProperty(e)
 			fallthrough
 		default:
 			h.walk(e.Children...)
@@ -221,8 +224,8 @@ func (h *hadoopXML) walk(elements ...element) {
 	}
 }
 
-// take records a property. It replaces an earlier value, unless that one is final.
-func (h *hadoopXML) take(property element) {
+// addProperty records a property. It replaces an earlier value, unless that one is final.
+func (h *hadoopXML) addProperty(property element) {
 	name, _ := property.field("name")
 	name = strings.TrimSpace(name)
 	if value, ok := property.field("value"); ok && !h.final[name] {
@@ -242,7 +245,7 @@ func (h *hadoopXML) include(e element) {
 	case errors.Is(err, fs.ErrNotExist) && fallback >= 0:
 		h.walk(e.Children[fallback])
 	case err != nil:
-		h.unread = append(h.unread, fmt.Sprintf("%s: the settings in the include %q are missing: %v",
+		h.warnings = append(h.warnings, fmt.Sprintf("%s: the settings in the include %q are missing: %v",
 			h.open[len(h.open)-1], href, err))
 	}
 }

@@ -86,8 +86,8 @@ func TestDefaultsReadBack(t *testing.T) {
 	}
 }
 
-// TestHBaseSiteSaysWhatItCannotRead complements test/compat/site, which compares what can be read with HBase.
-func TestHBaseSiteSaysWhatItCannotRead(t *testing.T) {
+// TestHBaseSiteReportsWhatItCannotRead complements test/compat/site, which compares what can be read with HBase.
+func TestHBaseSiteReportsWhatItCannotRead(t *testing.T) {
 	broken := filepath.Join(t.TempDir(), "broken.xml")
 	if err := os.WriteFile(broken, []byte("<configuration>\n<property>"), 0o600); err != nil {
 		t.Fatal(err)
@@ -131,10 +131,10 @@ func TestPortsInQuorum(t *testing.T) {
 		{quorum: "zk1:2281", yaml: "listen: ':2222'", listen: ":2222", warning: "HBase calls port 2281"},
 	} {
 		o, warnings, err := fill(t, nil, nil, c.yaml, site(siteQuorum, c.quorum, sitePrefix+"clientPort", c.clientPort))
-		said := strings.Join(warnings, "\n")
-		if err != nil || o.Listen[0] != c.listen || !strings.Contains(said, c.warning) || c.warning == "" &&
-			said != "" {
-			t.Errorf("got %s, warnings %q, %v; want %+v", o.Listen, said, err, c)
+		got := strings.Join(warnings, "\n")
+		if err != nil || o.Listen[0] != c.listen || !strings.Contains(got, c.warning) || c.warning == "" &&
+			got != "" {
+			t.Errorf("got %s, warnings %q, %v; want %+v", o.Listen, got, err, c)
 		}
 	}
 }

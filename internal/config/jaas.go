@@ -13,26 +13,28 @@ import (
 	"github.com/hquorum/hquorum/sasl"
 )
 
-// JAAS is what a section of a JAAS file says to a ZooKeeper.
+// This file reads the JAAS files in which ZooKeeper's servers keep their users, keytabs and logins.
+
+// JAAS holds the server settings in a section of a JAAS file: DIGEST-MD5 users, or a keytab and a principal.
 type JAAS struct {
 	Users             map[string]string
 	Keytab, Principal string
-	// Ignored says what has no meaning here, for the log.
+	// Ignored lists the options that have no effect in hquorum, for the log.
 	Ignored []string
 }
 
-// ZooKeeper's own login modules. It also reads the users and passwords of any other, such as Kafka's PlainLoginModule.
+// ZooKeeper's own login modules. ZooKeeper also reads the users and passwords of any other module, such as Kafka's
+// PlainLoginModule.
 const (
 	digestModule = "org.apache.zookeeper.server.auth.DigestLoginModule"
 	krb5Module   = "com.sun.security.auth.module.Krb5LoginModule"
 )
 
-// ReadJAAS reads a section, ZooKeeper's is called Server, of a JAAS login
-// configuration (javax.security.auth.login.Configuration). No error has a word of a
-// value.
+// ReadJAAS reads a section of a JAAS login configuration (javax.security.auth.login.Configuration). ZooKeeper calls its
+// section Server. Errors never quote an option's value.
 func ReadJAAS(path, section string) (JAAS, error) {
 	j := JAAS{Users: map[string]string{}}
-	if err := readSection(path, section, j.take); err != nil {
+	if err := readSection(path, section, j.addModule); err != nil {
 		return JAAS{}, err
 	}
 	if len(j.Users) == 0 && j.Keytab == "" {
@@ -41,8 +43,8 @@ func ReadJAAS(path, section string) (JAAS, error) {
 	return j, nil
 }
 
-// readSection gives take each module of a section.
-func readSection(path, section string, take func(jaasModule) error) error {
+// readSection calls visit for each login module of a section.
+func readSection(path, section string, visit func(jaasModule) error) error {
 	text, err := input.ReadFile(path)
 	if err != nil {
 		return err
@@ -62,7 +64,7 @@ func readSection(path, section string, take func(jaasModule) error) error {
 		if name := m.options["keyTab"]; name != "" {
 			m.options["keyTab"] = findKeytab(name, filepath.Dir(path))
 		}
-		if err := take(m); err != nil {
+		if err := visit(m); err != nil {
 			return fmt.Errorf("%s:%d: %w", path, m.line, err)
 		}
 	}
@@ -83,7 +85,7 @@ func findKeytab(name, dir string) string {
 	return name
 }
 
-func (j *JAAS) take(m jaasModule) error {
+func (j *JAAS) addModule(m jaasModule) error {
 	hasUsers := false
 	for key, value := range m.options {
 		if user, is := strings.CutPrefix(key, "user_"); is {
@@ -114,36 +116,36 @@ func (j *JAAS) take(m jaasModule) error {
 	return nil
 }
 
-// jaasModule is an entry of a section.
+// jaasModule is one login module in a section.
 type jaasModule struct {
 	line    int
 	class   string
 	options map[string]string
 	// repeated are the options that were given more than once. As in Java, the last value counts.
 	repeated []string
-	// unsupported is about a value that only Java can read. It matters only in the section that is used.
+	// unsupported is the error for a value that only Java can read. It matters only in the section that is used.
 	unsupported error
 }
 
-// jaasReader cuts the text into words, quoted strings and signs.
+// jaasReader splits the text into words, quoted strings and punctuation.
 type jaasReader struct {
 	rest string
 	line int
 }
 
-// token is a word or a quoted string, or, if sign is not 0, one of { } ; =.
+// token is a word, a quoted string or, if punct is not 0, one of { } ; =.
 type token struct {
-	text string
-	sign byte
-	line int
+	text  string
+	punct byte
+	line  int
 	// unsupported is set if only Java can read the string.
 	unsupported error
 }
 
-func (t token) is(sign byte) bool { return t.sign == sign }
+func (t token) is(punct byte) bool { return t.punct == punct }
 
-// end is the sign of the end of the text.
-const end = 0xff
+// endOfText is the value of token.punct at the end of the text.
+const endOfText = 0xff
 
 func (r *jaasReader) fail(line int, format string, args ...any) error {
 	return fmt.Errorf("%d: %s", line, fmt.Sprintf(format, args...))
@@ -151,7 +153,7 @@ func (r *jaasReader) fail(line int, format string, args ...any) error {
 
 var (
 	jaasBlank = regexp.MustCompile(`^(?s:[\x00- ]|//[^\n]*|/\*.*?\*/)*`)
-	// A word is what Java takes for one: letters, digits and $ _ - * .
+	// As in Java, a word consists of letters, digits and $ _ - * .
 	jaasToken  = regexp.MustCompile(`^(?:[{};=]|"(?:[^"\\\n]|\\.)*"|[\w$*.\x{80}-\x{10ffff}-]+)`)
 	jaasEscape = regexp.MustCompile(`\\.`)
 )
@@ -164,7 +166,7 @@ func (r *jaasReader) next() (token, error) {
 	t := token{line: r.line, text: text}
 	switch {
 	case text == "" && r.rest == "":
-		t.sign = end
+		t.punct = endOfText
 	case text == "" && strings.HasPrefix(r.rest, "/*"):
 		return t, r.fail(t.line, "a comment that does not end")
 	case text == "" && r.rest[0] == '"':
@@ -175,14 +177,14 @@ func (r *jaasReader) next() (token, error) {
 	case !utf8.ValidString(text):
 		return t, r.fail(t.line, "%v", input.ErrEncoding)
 	case strings.ContainsAny(text[:1], "{};="):
-		t.sign = text[0]
+		t.punct = text[0]
 	case text[0] == '"':
 		return r.unquoted(t), nil
 	}
 	return t, nil
 }
 
-// unquoted takes the quotes off t, and what is escaped in it for what it means.
+// unquoted removes the quotes from t, and replaces its escape sequences.
 func (r *jaasReader) unquoted(t token) token {
 	digit := false
 	t.text = jaasEscape.ReplaceAllStringFunc(t.text[1:len(t.text)-1], func(escaped string) string {
@@ -201,10 +203,11 @@ func (r *jaasReader) unquoted(t token) token {
 	return t
 }
 
-// want reads a word or a string (sign 0), or that sign.
-func (r *jaasReader) want(sign byte, what string) (token, error) {
+// expect reads the next token, which must be the punctuation punct, or a word or a string if punct is 0. what describes
+// it in the error.
+func (r *jaasReader) expect(punct byte, what string) (token, error) {
 	t, err := r.next()
-	if err == nil && !t.is(sign) {
+	if err == nil && !t.is(punct) {
 		err = r.fail(t.line, "%s is missing", what)
 	}
 	return t, err
@@ -218,7 +221,7 @@ func parseJAAS(text string) (map[string][]jaasModule, error) {
 		if err != nil {
 			return nil, err
 		}
-		if name.is(end) {
+		if name.is(endOfText) {
 			return sections, nil
 		}
 		if !name.is(0) {
@@ -227,19 +230,19 @@ func parseJAAS(text string) (map[string][]jaasModule, error) {
 		if _, twice := sections[name.text]; twice {
 			return nil, r.fail(name.line, "there are two sections %s", name.text)
 		}
-		if _, err := r.want('{', "the { after the name of a section"); err != nil {
+		if _, err := r.expect('{', "the { after the name of a section"); err != nil {
 			return nil, err
 		}
 		if sections[name.text], err = r.section(); err != nil {
 			return nil, err
 		}
-		if _, err := r.want(';', "the ; after the } of a section"); err != nil {
+		if _, err := r.expect(';', "the ; after the } of a section"); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// section reads up to its }.
+// section reads the modules of a section, up to and including its }.
 func (r *jaasReader) section() ([]jaasModule, error) {
 	var modules []jaasModule
 	for {
@@ -254,7 +257,7 @@ func (r *jaasReader) section() ([]jaasModule, error) {
 			return nil, r.fail(class.line, "the class of a login module, or the } of the section, is missing")
 		}
 		m := jaasModule{line: class.line, class: class.text, options: map[string]string{}}
-		flag, err := r.want(0, "required, requisite, sufficient or optional")
+		flag, err := r.expect(0, "required, requisite, sufficient or optional")
 		if err != nil {
 			return nil, err
 		}
@@ -270,7 +273,7 @@ func (r *jaasReader) section() ([]jaasModule, error) {
 	}
 }
 
-// options reads up to the module's semicolon.
+// options reads the options of a module, up to and including its semicolon.
 func (r *jaasReader) options(m *jaasModule) error {
 	for {
 		key, err := r.next()
@@ -283,10 +286,10 @@ func (r *jaasReader) options(m *jaasModule) error {
 		if !key.is(0) {
 			return r.fail(key.line, "the ; after the last option of the module is missing")
 		}
-		if _, err := r.want('=', "the = of an option"); err != nil {
+		if _, err := r.expect('=', "the = of an option"); err != nil {
 			return err
 		}
-		value, err := r.want(0, "the value of an option")
+		value, err := r.expect(0, "the value of an option")
 		if err != nil {
 			return err
 		}
@@ -313,7 +316,7 @@ func ReadLogin(path, section string) (Login, error) {
 			return nil
 		}
 		var j JAAS
-		err := j.take(m)
+		err := j.addModule(m)
 		l.Keytab, l.Principal = j.Keytab, j.Principal
 		return err
 	})

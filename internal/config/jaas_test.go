@@ -78,8 +78,7 @@ func TestReadLoginOfKafkasModule(t *testing.T) {
 	}
 }
 
-// TestBadJAAS: the line and what is wrong are told, a password is not.
-func TestBadJAAS(t *testing.T) {
+func TestBadJAASReportsTheLineButNoPassword(t *testing.T) {
 	const d = digestModule
 	for text, want := range map[string]string{
 		"":         "there is no section Server",

@@ -119,7 +119,7 @@ func (o *Options) GivenMaxBuffer() int {
 	return o.MaxBuffer
 }
 
-// MayStartEmpty reports whether a source turns --require-data off, rather than leaving it off.
+// MayStartEmpty reports whether a source explicitly sets --require-data=false.
 func (o *Options) MayStartEmpty() bool { return o.flags.Changed("require-data") && !o.RequireData }
 
 // GivenDataDir reports whether a source sets --data-dir.

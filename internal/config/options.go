@@ -15,10 +15,13 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
+// This file declares the options of a server. Each declaration gives the flag, the environment variable and the YAML
+// key, and its traits (traits.go) add the help group and the key in zoo.cfg.
+
 // Options is the configuration of a server. Durations are given as Go
 // durations (90s) or, as in ZooKeeper, as a number of milliseconds (90000).
 type Options struct {
-	// Config holds the options that package shim takes unchanged.
+	// Config holds the options that are passed to package zkserver unchanged.
 	zkserver.Config
 	flags *pflag.FlagSet // the flags that Register has declared
 
@@ -61,7 +64,7 @@ type Options struct {
 	HBaseChecks bool
 	// HBaseCounters also lets it read the region servers' /jmx.
 	HBaseCounters bool
-	// Silence lists the findings of the doctor that do not count.
+	// Silence lists the doctor's findings that do not affect the verdict.
 	Silence []string
 
 	DrainTimeout time.Duration
@@ -128,17 +131,17 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		"host:port where other servers reach --relay-listen; empty: found automatically").
 		in(peersGroup)
 	sizeVar(fs, &o.EtcdQuota, "etcd-quota", 8<<30, minQuotaBytes, "largest database file of the embedded etcd").
-		in(storageGroup).shared().bareFrom(minQuotaBytes)
+		in(storageGroup).shared().minUnitless(minQuotaBytes)
 
 	millisVar(fs, &o.TickTime, "tick-time", 2*time.Second, time.Millisecond,
 		"ZooKeeper's tickTime. It sets the default shortest session (2 ticks), how stale a read may be (2), how long "+
 			"etcd may be silent (5), and when a server counts as dead (2 ticks and 2s)").
-		in(zooKeeperGroup).zooKey("tickTime").shared().bareFrom(50)
+		in(zooKeeperGroup).zooKey("tickTime").shared().minUnitless(50)
 	millisVar(fs, &o.MinSessionTimeout, "min-session-timeout", 0, 0, "shortest session timeout granted; 0: two ticks").
-		in(zooKeeperGroup).zooKey("minSessionTimeout").shared().bareFrom(1000)
+		in(zooKeeperGroup).zooKey("minSessionTimeout").shared().minUnitless(1000)
 	millisVar(fs, &o.MaxSessionTimeout, "max-session-timeout", 3*time.Minute, 0,
 		"longest session timeout granted (HBase asks for 90s)").
-		in(zooKeeperGroup).zooKey("maxSessionTimeout").shared().bareFrom(1000)
+		in(zooKeeperGroup).zooKey("maxSessionTimeout").shared().minUnitless(1000)
 	intVar(fs, &o.MaxClientCnxns, "max-client-cnxns", 60, 0, "connections allowed from one address; 0: no limit").
 		in(zooKeeperGroup).zooKey("maxClientCnxns")
 	o.registerThrottle(fs)
@@ -163,11 +166,11 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(authGroup).zooKey("DigestAuthenticationProvider.superDigest")
 	millisVar(fs, &o.ContainerCheckInterval, "container-check-interval", time.Minute, time.Millisecond,
 		"how often to delete empty containers and expired TTL znodes").
-		in(zooKeeperGroup).zooKey("znode.container.checkIntervalMs").bareFrom(200)
+		in(zooKeeperGroup).zooKey("znode.container.checkIntervalMs").minUnitless(200)
 	sizeVar(fs, &o.MaxBuffer, "jute-maxbuffer", 0xfffff, 1<<10,
 		"largest request in bytes (ZooKeeper's jute.maxbuffer); unless you set it, HBase's servers may send a multi "+
 			"of up to 4 MiB").
-		in(zooKeeperGroup).zooKey("jute.maxbuffer").shared().bareFrom(10 << 10)
+		in(zooKeeperGroup).zooKey("jute.maxbuffer").shared().minUnitless(10 << 10)
 
 	listVar(fs, &o.ZnodeParents, "znode-parent", nil,
 		"parent znodes of the HBase clusters (zookeeper.znode.parent), such as /hbase,/hbase-secure; empty: find them").
@@ -191,22 +194,22 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	millisVar(fs, &o.UnreachableTimeout, "unreachable-timeout", 0, 0,
 		"end the session of a master or region server whose machine answers no member for this long, such as 10s, "+
 			"which also stops a server that is only cut off; 0: wait for the session's timeout").
-		in(hbaseGroup).shared().bareFrom(1000)
+		in(hbaseGroup).shared().minUnitless(1000)
 	millisVar(fs, &o.KeepDepartures, "keep-departures", 7*24*time.Hour, 0,
 		"how long to remember why masters and region servers left; 0: not at all").
-		in(storageGroup).shared().bareFrom(time.Hour.Milliseconds())
+		in(storageGroup).shared().minUnitless(time.Hour.Milliseconds())
 	millisVar(fs, &o.History.Age, "keep-history", 7*24*time.Hour, 0,
 		"how long to keep the history, which can show any past moment; 0: keep none").
-		in(storageGroup).bareFrom(time.Hour.Milliseconds())
+		in(storageGroup).minUnitless(time.Hour.Milliseconds())
 	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history").
-		in(storageGroup).bareFrom(1 << 20)
+		in(storageGroup).minUnitless(1 << 20)
 	pathVar(fs, &o.History.Dir, "history-dir", "",
 		"directory of the history; empty: history in --data-dir").
 		in(storageGroup)
 
 	millisVar(fs, &o.DrainTimeout, "drain-timeout", 10*time.Second, 0,
 		"how long to finish the requests in progress after SIGTERM").
-		in(storageGroup).bareFrom(1000)
+		in(storageGroup).minUnitless(1000)
 	boolVar(fs, &o.RequireData, "require-data", false,
 		"refuse to start without data, for example if a volume is not mounted, instead of starting an empty "+
 			"quorum; beside zetcd's znodes, only --require-data=false starts one").
@@ -224,7 +227,7 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		"URL that OpenTelemetry traces are sent to by OTLP/gRPC, such as http://127.0.0.1:4317; empty: that of "+
 			"OTEL_EXPORTER_OTLP_ENDPOINT, or none").
 		in(monitoringGroup)
-	shareVar(fs, &o.TraceSample, "trace-sample", 0.01, "fraction of traces to send: 0 to 1").in(monitoringGroup)
+	fractionVar(fs, &o.TraceSample, "trace-sample", 0.01, "fraction of traces to send: 0 to 1").in(monitoringGroup)
 	wordVar(fs, &o.LogFormat, "log-format", "console", "console or json", "console", "json").in(monitoringGroup)
 }
 
@@ -289,13 +292,13 @@ func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 	millisVar(fs, &t.OpWait, "throttled-op-wait-time", 0, 0,
 		"refuse writes with THROTTLEDOP that waited longer than this because of --request-throttle-max-requests; 0: "+
 			"never").
-		in(throttlingGroup).zooKey("throttled_op_wait_time").bareFrom(50)
+		in(throttlingGroup).zooKey("throttled_op_wait_time").minUnitless(50)
 	sizeVar(fs, &t.Large, "large-request-threshold", 0, 0,
 		"requests with more bytes than this count as large (largeRequestThreshold); 0: none").
 		in(throttlingGroup).zooKey("largeRequestThreshold")
 	sizeVar(fs, &t.MaxLarge, "large-request-max-bytes", 100<<20, 1,
 		"largest sum of large requests in progress, in bytes; a connection that would exceed it is closed").
-		in(throttlingGroup).zooKey("largeRequestMaxBytes").bareFrom(10 << 10)
+		in(throttlingGroup).zooKey("largeRequestMaxBytes").minUnitless(10 << 10)
 	intVar(fs, &t.Connections.Tokens, "connection-throttle-tokens", 0, 0,
 		"size of the token bucket for new connections: each one takes a token, and is refused if there is none; 0: "+
 			"no limit").
@@ -309,13 +312,13 @@ func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 	millisVar(fs, &t.Connections.Freeze, "connection-throttle-freeze-time", 0, 0,
 		"how often the probability of refusing a connection at random is adjusted; 0: none is refused at random").
 		in(throttlingGroup).zooKey("connection_throttle_freeze_time")
-	shareVar(fs, &t.Connections.DropIncrease, "connection-throttle-drop-increase", 0.02,
+	fractionVar(fs, &t.Connections.DropIncrease, "connection-throttle-drop-increase", 0.02,
 		"how much the probability rises when the bucket is empty").
 		in(throttlingGroup).zooKey("connection_throttle_drop_increase")
-	shareVar(fs, &t.Connections.DropDecrease, "connection-throttle-drop-decrease", 0.002,
+	fractionVar(fs, &t.Connections.DropDecrease, "connection-throttle-drop-decrease", 0.002,
 		"how much the probability falls when the bucket is full").
 		in(throttlingGroup).zooKey("connection_throttle_drop_decrease")
-	shareVar(fs, &t.Connections.DecreaseRatio, "connection-throttle-decrease-ratio", 0,
+	fractionVar(fs, &t.Connections.DecreaseRatio, "connection-throttle-decrease-ratio", 0,
 		"share of the tokens that may be missing from a bucket that counts as full: 0 to 1").
 		in(throttlingGroup).zooKey("connection_throttle_decrease_ratio")
 }

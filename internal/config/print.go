@@ -21,7 +21,8 @@ func Effective(set *pflag.FlagSet) []Setting {
 	var settings []Setting
 	for _, f := range declarations() {
 		s := Setting{Name: f.Name, Value: text(set.Lookup(f.Name).Value)}
-		// Naming the default of these two has an effect: it limits HBase's multis, or goes with a TLS port.
+		// Setting these two explicitly has an effect even at their defaults: jute-maxbuffer then limits HBase's multis,
+		// and listen is required beside a TLS port.
 		matters := s.Name == "jute-maxbuffer" || s.Name == "listen" && set.Changed("listen-tls")
 		same := s.Value == text(f.Value) && !matters
 		s.Default = same || !set.Lookup(f.Name).Changed // a default may depend on another option

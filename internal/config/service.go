@@ -43,7 +43,7 @@ func (s Service) CheckBeside(o *Options) error {
 	taken := strings.Split(cmp.Or(service["listen"], defaultListen)+","+service["listen-tls"], ",")
 	for _, address := range slices.Concat(o.Listen, o.TLS.Listen) {
 		_, port, _ := net.SplitHostPort(address) // Check has validated it
-		if slices.ContainsFunc(taken, func(other string) bool { return strings.HasSuffix(bare(other), ":"+port) }) {
+		if slices.ContainsFunc(taken, func(other string) bool { return strings.HasSuffix(unquote(other), ":"+port) }) {
 			return fmt.Errorf("port %s belongs to the installed service, and this server would give its clients "+
 				"another tree. To run the service in the foreground, stop it, and run as root `%s`. For a trial, "+
 				"choose another port with --listen", port, s.foreground())
@@ -86,7 +86,7 @@ func (s Service) options(names ...string) (map[string]string, error) {
 			options[name] = value
 		}
 	}
-	options["data-dir"] = filepath.Join("/", cmp.Or(bare(options["data-dir"]), s.Dir)) // systemd starts it in /
+	options["data-dir"] = filepath.Join("/", cmp.Or(unquote(options["data-dir"]), s.Dir)) // systemd starts it in /
 	return options, nil
 }
 
@@ -99,7 +99,7 @@ func (s Service) variables() (map[string]string, error) {
 	all := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		if name, value, found := strings.Cut(line, "="); found { // a comment keeps its # in the name
-			all[strings.TrimSpace(name)] = bare(value)
+			all[strings.TrimSpace(name)] = unquote(value)
 		}
 	}
 	return all, nil

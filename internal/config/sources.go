@@ -19,6 +19,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
+// This file fills the options from their sources, in order of precedence: the command line, the environment, the YAML
+// file and the zoo.cfg. It records the origin of each value, and warns about values that are probably mistakes.
+
 // Sources names the sources of options other than the command line.
 type Sources struct {
 	// File and ZooCfg are paths, or empty.
@@ -125,9 +128,10 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 		}
 	}
 	if zoo.sasl != "" && !hasSASL(set) {
-		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: %s: clients cannot log in by SASL without --jaas-conf: ZooKeeper takes that file from the JVM property java.security.auth.login.config", s.ZooCfg, zoo.sasl))
+		zoo.Warnings = append(zoo.Warnings, fmt.Sprintf("%s: %s: clients cannot log in by SASL without --jaas-conf: "+
+			"ZooKeeper takes that file from the JVM property java.security.auth.login.config", s.ZooCfg, zoo.sasl))
 	}
-	zoo.Warnings, zoo.Origins = slices.Concat(warnings, zoo.Warnings, sizes, doubts(set, origins)), origins
+	zoo.Warnings, zoo.Origins = slices.Concat(warnings, zoo.Warnings, sizes, listWarnings(set, origins)), origins
 	return zoo.Found, nil
 }
 
@@ -151,7 +155,9 @@ func followTick(set *pflag.FlagSet) (followed bool, err error) {
 
 // hasSASL reports whether the options in set let clients log in with SASL.
 func hasSASL(set *pflag.FlagSet) bool {
-	return slices.ContainsFunc([]string{"jaas-conf", "sasl-users", "kerberos-keytab"}, func(name string) bool { return set.Changed(name) })
+	return slices.ContainsFunc([]string{"jaas-conf", "sasl-users", "kerberos-keytab"}, func(name string) bool {
+		return set.Changed(name)
+	})
 }
 
 // unwrapFlag removes pflag's prefix from an error about a value that did not come from a flag.
@@ -223,7 +229,8 @@ func readYAML(path string) ([]setting, error) {
 	return settings, nil
 }
 
-// anchorName matches the only part of a file that the parser's errors quote. It may be a password that begins with *.
+// anchorName matches the only part of a file that the YAML parser quotes in its errors. That part may be a password
+// that begins with *.
 var anchorName = regexp.MustCompile(`'.+' referenced`)
 
 // onlyDocument returns the YAML document in text, or nil if text is empty. It returns an error if more than one
@@ -240,7 +247,8 @@ func onlyDocument(text string) (top *yaml.Node, err error) {
 				anchorName.ReplaceAllString(err.Error(), "(quote a value that begins with *)"))
 		case len(document.Content) == 0 || document.Content[0].ShortTag() == "!!null":
 		case top != nil:
-			return nil, fmt.Errorf(":%d: a second document begins after ---: put all settings into one, without that line", document.Content[0].Line)
+			return nil, fmt.Errorf(":%d: a second document begins after ---: put all settings into one, "+
+				"without that line", document.Content[0].Line)
 		default:
 			top = document.Content[0]
 		}
@@ -274,24 +282,24 @@ func readText(flag, path string) (string, error) {
 
 func valueOf(set *pflag.FlagSet, name string) string { return text(set.Lookup(name).Value) }
 
-// checkUnits refuses a time that is implausible without a unit, and warns of such a size. It leaves alone the values of
-// a zoo.cfg, which has no units.
+// checkUnits refuses a duration that is implausible without a unit, and warns about such a size. It skips the values
+// from a zoo.cfg, which has no units.
 func checkUnits(set *pflag.FlagSet, origins map[string]string, zoo *zooCfg) (warnings []string, err error) {
 	set.VisitAll(func(f *pflag.Flag) {
-		doubt, origin := missingUnit(f), origins[f.Name]
+		hint, origin := missingUnit(f), origins[f.Name]
 		switch {
-		case doubt == "", slices.ContainsFunc(zoo.settings, func(s setting) bool { return s.origin == origin }):
+		case hint == "", slices.ContainsFunc(zoo.settings, func(s setting) bool { return s.origin == origin }):
 		case f.Value.Type() == "duration":
-			err = errors.Join(err, fmt.Errorf("%s: %s", origin, doubt))
+			err = errors.Join(err, fmt.Errorf("%s: %s", origin, hint))
 		default:
-			warnings = append(warnings, origin+": "+doubt)
+			warnings = append(warnings, origin+": "+hint)
 		}
 	})
 	return warnings, err
 }
 
-// doubts returns a warning for each item of a list that is valid, but probably not what was meant.
-func doubts(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
+// listWarnings returns a warning for each item of a list that is valid, but probably not what was meant.
+func listWarnings(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
 	items := func(name string) []string { return set.Lookup(name).Value.(*list).GetSlice() }
 	words := admin.NewWords(nil, nil).All()
 	for _, word := range items("4lw-whitelist") {
@@ -303,13 +311,13 @@ func doubts(set *pflag.FlagSet, origins map[string]string) (warnings []string) {
 	return append(warnings, doctor.SilenceWarnings(items("silence"))...)
 }
 
-// missingUnit says that an option's number is implausible without a unit, or returns "".
+// missingUnit returns a hint if an option's value is a number that is implausible without a unit, or else "".
 func missingUnit(f *pflag.Flag) string {
-	if f.Annotations[bareTrait] == nil {
+	if f.Annotations[minUnitlessTrait] == nil {
 		return ""
 	}
-	least, _ := strconv.ParseInt(f.Annotations[bareTrait][0], 10, 64) // bareFrom has written it
-	n, err := strconv.ParseInt(bare(f.Value.(interface{ text() string }).text()), 10, 64)
+	least, _ := strconv.ParseInt(f.Annotations[minUnitlessTrait][0], 10, 64) // minUnitless has written it
+	n, err := strconv.ParseInt(unquote(f.Value.(interface{ text() string }).text()), 10, 64)
 	if err != nil || n <= 0 || n >= least {
 		return ""
 	}

@@ -73,14 +73,15 @@ func (o *Options) registerTLS(fs *pflag.FlagSet) {
 		in(tlsGroup).zooKey("netty.server.outstandingHandshake.limit")
 	millisVar(fs, &o.DetectTLS, "tls-detection-timeout", 5*time.Second, time.Millisecond,
 		"with --port-unification: how long to wait for a client's first bytes").
-		in(tlsGroup).zooKey("ssl.handshakeDetectionTimeoutMillis").bareFrom(200)
+		in(tlsGroup).zooKey("ssl.handshakeDetectionTimeoutMillis").minUnitless(200)
 	textVar(fs, &o.X509Super, "x509-super-user", "",
 		"subject of the certificate that makes a client the super user (X509AuthenticationProvider.superUser)").
 		in(tlsGroup).zooKey("X509AuthenticationProvider.superUser")
 }
 
-// checkPlainPort refuses to guess whether the plain port stays open beside a TLS port. One guess lets clients bypass
-// TLS, and the other locks out those that have not moved yet. A zoo.cfg always says which it means.
+// checkPlainPort returns an error if there is a TLS port and --listen is not set. Neither default would be safe: an
+// open plain port lets clients bypass TLS, and a closed one locks out those that do not use TLS yet. A zoo.cfg always
+// decides this itself.
 func checkPlainPort(set *pflag.FlagSet, origins map[string]string) error {
 	if set.Changed("listen") || text(set.Lookup("listen-tls").Value) == "" {
 		return nil

@@ -160,13 +160,13 @@ func TestTLSPortAlone(t *testing.T) {
 		"flag": func(line string) (*Options, []string, error) {
 			args := strings.Fields("--listen-tls=:2281 " + line)
 			for i := range args {
-				args[i] = bare(args[i])
+				args[i] = unquote(args[i])
 			}
 			return fill(t, args, nil, files, "tickTime=2000")
 		},
 		"variable": func(line string) (*Options, []string, error) {
 			name, value, _ := strings.Cut(line, "=")
-			return fill(t, nil, map[string]string{"HQUORUM_LISTEN_TLS": ":2281", name: bare(value)}, files, "")
+			return fill(t, nil, map[string]string{"HQUORUM_LISTEN_TLS": ":2281", name: unquote(value)}, files, "")
 		},
 		"file": func(line string) (*Options, []string, error) {
 			return fill(t, nil, nil, files+"listen-tls: :2281\n"+line, "")

@@ -9,16 +9,19 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// This file has the traits of an option: its group in --help, its key in zoo.cfg, and whether it is secret or must be
+// equal on all members. They are stored as annotations of its flag.
+
 // option is a declared option. Its methods add traits, so that one declaration says everything about it.
 type option struct{ *pflag.Flag }
 
 // The traits are annotations of the flag.
 const (
-	groupTrait  = "group"
-	zooKeyTrait = "zoo.cfg"
-	sharedTrait = "shared"
-	secretTrait = "secret"
-	bareTrait   = "bare from"
+	groupTrait       = "group"
+	zooKeyTrait      = "zoo.cfg"
+	sharedTrait      = "shared"
+	secretTrait      = "secret"
+	minUnitlessTrait = "bare from"
 
 	yes = "yes"
 )
@@ -34,13 +37,13 @@ func (o option) with(trait, value string) option {
 // in lists the option under a heading of --help.
 func (o option) in(g Group) option { return o.with(groupTrait, g.Title) }
 
-// zooKey names the key of a zoo.cfg that means the same.
+// zooKey sets the key in zoo.cfg that is equivalent to the option.
 func (o option) zooKey(key string) option { return o.with(zooKeyTrait, key) }
 
-// shared says that the option must be the same on all members. It must not be secret, because members exchange it.
+// shared marks an option that must be the same on all members. It must not be secret, because members exchange it.
 func (o option) shared() option { return o.with(sharedTrait, yes) }
 
-// secret says that the value is never printed.
+// secret marks an option whose value is never printed.
 func (o option) secret() option {
 	if l, is := o.Value.(*list); is {
 		l.secret = true
@@ -48,8 +51,10 @@ func (o option) secret() option {
 	return o.with(secretTrait, yes)
 }
 
-// bareFrom gives the least number that is plausible without a unit.
-func (o option) bareFrom(least int64) option { return o.with(bareTrait, strconv.FormatInt(least, 10)) }
+// minUnitless sets the smallest number that is plausible without a unit.
+func (o option) minUnitless(least int64) option {
+	return o.with(minUnitlessTrait, strconv.FormatInt(least, 10))
+}
 
 // shownAs sets how --help writes the default.
 func (o option) shownAs(initial string) option {
@@ -66,7 +71,7 @@ var declarations = sync.OnceValue(func() (all []*pflag.Flag) {
 	return all
 })
 
-// declared returns the names of the options in which a trait has a value.
+// declared returns the names of the options whose trait has the given value.
 func declared(trait, value string) (names []string) {
 	for _, f := range declarations() {
 		if slices.Contains(f.Annotations[trait], value) {
@@ -76,7 +81,7 @@ func declared(trait, value string) (names []string) {
 	return names
 }
 
-// optionOf returns the option that means the same as a key of zoo.cfg, or "".
+// optionOf returns the option that is equivalent to a key in zoo.cfg, or "".
 func optionOf(key string) string { return cmp.Or(declared(zooKeyTrait, key)...) }
 
 // Group is a heading in --help, with the flags under it.

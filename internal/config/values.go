@@ -22,16 +22,16 @@ type value[T any] struct {
 	to   *T
 	kind string
 	read func(text string) (T, error)
-	// wrong returns the reason why a parsed value is invalid, or "". It may be nil.
-	wrong func(T) string
-	given string // the text that it was last set to
+	// validate returns the reason why a parsed value is invalid, or "". It may be nil.
+	validate func(T) string
+	given    string // the text that it was last set to
 }
 
 func define[T any](fs *pflag.FlagSet, to *T, name string, initial T, usage, kind string,
-	read func(string) (T, error), wrong func(T) string,
+	read func(string) (T, error), validate func(T) string,
 ) option {
 	*to = initial
-	return option{fs.VarPF(&value[T]{to: to, kind: kind, read: read, wrong: wrong}, name, "", usage)}
+	return option{fs.VarPF(&value[T]{to: to, kind: kind, read: read, validate: validate}, name, "", usage)}
 }
 
 // checkValues returns an error for the first option in fs that has an invalid value.
@@ -46,7 +46,7 @@ func checkValues(fs *pflag.FlagSet) (err error) {
 	return err
 }
 
-// refuseValue says what is wrong with an option's value, and whether it seems to lack a unit.
+// refuseValue returns the error for an option's invalid value, with a hint if it seems to lack a unit.
 func refuseValue(f *pflag.Flag, wrong string) error {
 	if hint := missingUnit(f); hint != "" {
 		wrong += "; " + hint
@@ -55,10 +55,10 @@ func refuseValue(f *pflag.Flag, wrong string) error {
 }
 
 func (v *value[T]) check() string {
-	if v.wrong == nil {
+	if v.validate == nil {
 		return ""
 	}
-	return v.wrong(*v.to)
+	return v.validate(*v.to)
 }
 
 // atLeast returns a check for a lower bound on a number or a duration.
@@ -90,13 +90,13 @@ func (v *value[T]) Type() string { return v.kind }
 
 // textVar declares a string. Surrounding spaces are ignored, and so are quotes, which environment files may leave in.
 func textVar(fs *pflag.FlagSet, to *string, name, initial, usage string) option {
-	read := func(text string) (string, error) { return bare(text), nil }
+	read := func(text string) (string, error) { return unquote(text), nil }
 	return define(fs, to, name, initial, usage, "string", read, nil)
 }
 
 // wordVar declares a case-insensitive word. If there are choices, it must be one of them.
 func wordVar(fs *pflag.FlagSet, to *string, name, initial, usage string, choices ...string) option {
-	read := func(text string) (string, error) { return strings.ToLower(bare(text)), nil }
+	read := func(text string) (string, error) { return strings.ToLower(unquote(text)), nil }
 	return define(fs, to, name, initial, usage, "string", read, func(word string) string {
 		if len(choices) == 0 || slices.Contains(choices, word) {
 			return ""
@@ -132,11 +132,11 @@ func sizeVar[T int | int64](fs *pflag.FlagSet, to *T, name string, initial, leas
 	return define(fs, to, name, initial, usage, fmt.Sprintf("%T", initial), func(text string) (T, error) {
 		n, err := readSize(text)
 		return T(n), err
-	}, atLeast(least)).shownAs(size(int64(initial)))
+	}, atLeast(least)).shownAs(formatSize(int64(initial)))
 }
 
-// size formats a number of bytes in the largest unit that divides it.
-func size(n int64) string {
+// formatSize formats a number of bytes in the largest unit that divides it.
+func formatSize(n int64) string {
 	for _, name := range []string{"GiB", "GB", "MiB", "MB", "KiB"} {
 		if unit, _ := readSize("1" + name); n != 0 && n%unit == 0 {
 			return fmt.Sprint(n/unit, name)
@@ -158,9 +158,9 @@ func Duration(d time.Duration) string {
 	return d.String()
 }
 
-// shareVar declares a fraction between 0 and 1.
-func shareVar(fs *pflag.FlagSet, to *float64, name string, initial float64, usage string) option {
-	return define(fs, to, name, initial, usage, "float64", readShare, func(part float64) string {
+// fractionVar declares a fraction between 0 and 1.
+func fractionVar(fs *pflag.FlagSet, to *float64, name string, initial float64, usage string) option {
+	return define(fs, to, name, initial, usage, "float64", readFraction, func(part float64) string {
 		if part < 0 || part > 1 {
 			return "must be between 0 and 1"
 		}
@@ -173,8 +173,8 @@ func millisVar(fs *pflag.FlagSet, to *time.Duration, name string, initial, least
 	return define(fs, to, name, initial, usage, "duration", readMillis, atLeast(least)).shownAs(Duration(initial))
 }
 
-// bare removes surrounding spaces and one pair of quotes.
-func bare(text string) string {
+// unquote removes surrounding spaces and one pair of quotes.
+func unquote(text string) string {
 	text = strings.TrimSpace(text)
 	if n := len(text); n > 1 && text[0] == text[n-1] && (text[0] == '"' || text[0] == '\'') {
 		text = text[1 : n-1]
@@ -188,7 +188,7 @@ func Path(text string) (string, error) {
 	if _, err := os.Lstat(text); err == nil {
 		return text, nil
 	}
-	text = bare(text)
+	text = unquote(text)
 	rest, home := strings.CutPrefix(text, "~")
 	if _, err := os.Lstat(text); err == nil || !home {
 		return text, nil
@@ -201,7 +201,7 @@ func Path(text string) (string, error) {
 }
 
 func readBool(text string) (bool, error) {
-	switch strings.ToLower(bare(text)) {
+	switch strings.ToLower(unquote(text)) {
 	case "true", "t", "yes", "y", "on", "1":
 		return true, nil
 	case "false", "f", "no", "n", "off", "0":
@@ -210,8 +210,8 @@ func readBool(text string) (bool, error) {
 	return false, fmt.Errorf("%q is neither true nor false", text)
 }
 
-// readWhole parses an integer. As in a zoo.cfg, leading zeros do not make it octal.
-func readWhole(text string, bits int) (int64, error) {
+// readInteger parses an integer. As in a zoo.cfg, leading zeros do not make it octal.
+func readInteger(text string, bits int) (int64, error) {
 	if n, err := strconv.ParseInt(text, 10, bits); err == nil {
 		return n, nil
 	}
@@ -219,30 +219,30 @@ func readWhole(text string, bits int) (int64, error) {
 }
 
 func readInt(text string) (int, error) {
-	n, err := readWhole(bare(text), strconv.IntSize)
+	n, err := readInteger(unquote(text), strconv.IntSize)
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a whole number, such as 60", text)
 	}
 	return int(n), nil
 }
 
-// sized matches a size with a binary unit of IEC 80000-13 or Kubernetes, or with a decimal one. A bare K, M or G is
-// not accepted, because it is binary in some programs and decimal in others.
-var sized = regexp.MustCompile(`(?i)^\d+(\.\d+)?\s*(b|[kmgt](b|i|ib))$`)
+// sizePattern matches a size with a binary unit of IEC 80000-13 or Kubernetes, or with a decimal one. A bare K, M or G
+// is not accepted, because it is binary in some programs and decimal in others.
+var sizePattern = regexp.MustCompile(`(?i)^\d+(\.\d+)?\s*(b|[kmgt](b|i|ib))$`)
 
 func readSize(text string) (int64, error) {
-	plain := bare(text)
-	if n, err := readWhole(plain, 64); err == nil {
+	plain := unquote(text)
+	if n, err := readInteger(plain, 64); err == nil {
 		return n, nil
 	}
-	if n, err := humanize.ParseBytes(plain); err == nil && n < math.MaxInt64 && sized.MatchString(plain) {
+	if n, err := humanize.ParseBytes(plain); err == nil && n < math.MaxInt64 && sizePattern.MatchString(plain) {
 		return int64(n), nil
 	}
 	return 0, fmt.Errorf("%q is not a size, such as 8589934592, 8GiB or 500MB", text)
 }
 
-func readShare(text string) (float64, error) {
-	plain, percent := strings.CutSuffix(bare(text), "%")
+func readFraction(text string) (float64, error) {
+	plain, percent := strings.CutSuffix(unquote(text), "%")
 	n, err := strconv.ParseFloat(strings.TrimSpace(plain), 64)
 	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
 		return 0, fmt.Errorf("%q is not a fraction, such as 0.01 or 1%%", text)
@@ -256,7 +256,7 @@ func readShare(text string) (float64, error) {
 var days = regexp.MustCompile(`^([0-9]+)d`)
 
 func readMillis(text string) (time.Duration, error) {
-	plain := strings.ReplaceAll(bare(text), " ", "")
+	plain := strings.ReplaceAll(unquote(text), " ", "")
 	fail := fmt.Errorf("%q is neither a duration such as 90s, 5m or 7d nor a number of milliseconds", text)
 	const most = math.MaxInt64 / int64(time.Millisecond)
 	if n, err := strconv.ParseInt(plain, 10, 64); err == nil {
@@ -301,7 +301,7 @@ var onePath = regexp.MustCompile(`^/.*,\s*[^/\s]`)
 
 // unquoteList removes the quotes around a whole list, which Compose and environment files leave in.
 func unquoteList(text string) string {
-	if inner := bare(text); !strings.ContainsAny(inner, `"'`) && !onePath.MatchString(inner) {
+	if inner := unquote(text); !strings.ContainsAny(inner, `"'`) && !onePath.MatchString(inner) {
 		return inner
 	}
 	return text
@@ -329,7 +329,7 @@ func (l *list) Set(text string) error {
 			case l.secret:
 				*l.to = append(*l.to, item)
 			default:
-				*l.to = append(*l.to, bare(plain))
+				*l.to = append(*l.to, unquote(plain))
 			}
 		}
 	}

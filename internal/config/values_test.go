@@ -65,8 +65,8 @@ func TestTypedValues(t *testing.T) {
 	}
 }
 
-// TestValuesThatCannotBe checks that an error names the option and its valid values, and contains no secret.
-func TestValuesThatCannotBe(t *testing.T) {
+// TestInvalidValuesAreRefused checks that an error names the option and its valid values, and contains no secret.
+func TestInvalidValuesAreRefused(t *testing.T) {
 	for yaml, want := range map[string]string{
 		"guard: maybe":                    `guard: "maybe" is neither true nor false`,
 		"guard:":                          `guard: "" is neither true nor false`,
@@ -94,9 +94,9 @@ func TestValuesThatCannotBe(t *testing.T) {
 	}
 }
 
-// TestPathAsItIs checks that an existing directory whose name begins with ~ is used as it is, because it may hold the
-// data.
-func TestPathAsItIs(t *testing.T) {
+// TestExistingPathIsNotExpanded checks that an existing directory whose name begins with ~ is used as it is, because it
+// may hold the data.
+func TestExistingPathIsNotExpanded(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.MkdirAll("~/data", 0o700); err != nil {
 		t.Fatal(err)
@@ -106,8 +106,8 @@ func TestPathAsItIs(t *testing.T) {
 	}
 }
 
-// TestFlagsAsBefore checks that pflag's getters work for the flags that Register declares.
-func TestFlagsAsBefore(t *testing.T) {
+// TestFlagsWorkWithPflagGetters checks that pflag's getters work for the flags that Register declares.
+func TestFlagsWorkWithPflagGetters(t *testing.T) {
 	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
 	new(Options).Register(fs)
 	if err := fs.Parse([]string{"--guard", "--listen=:1", "--listen=:2", "--max-cnxns=7", "--etcd-quota=1GiB"}); err != nil {

@@ -17,11 +17,14 @@ import (
 	"github.com/hquorum/hquorum/internal/base/input"
 )
 
+// This file reads a ZooKeeper's zoo.cfg, and translates its keys into hquorum's options. Most keys map to one option,
+// and the derive methods combine the others. zookeys.go lists the keys that are not supported.
+
 // zooCfg is a parsed zoo.cfg.
 type zooCfg struct {
 	Found
 	path     string
-	said     map[string]string // the values by key, without the key's prefix
+	values   map[string]string // the values by key, without the key's prefix
 	servers  zooServers
 	settings []setting
 	ignored  []string // the keys that set no option
@@ -34,11 +37,11 @@ type zooCfg struct {
 // serverLines stands for all the keys that list a server.
 const serverLines = "server.N"
 
-// written returns a key as the file spells it.
-func (z *zooCfg) written(key string) string { return cmp.Or(z.siteNames[key], key) }
+// spelling returns a key as the file spells it.
+func (z *zooCfg) spelling(key string) string { return cmp.Or(z.siteNames[key], key) }
 
 // origin returns the file and the key, for messages.
-func (z *zooCfg) origin(key string) string { return z.path + ": " + z.written(key) }
+func (z *zooCfg) origin(key string) string { return z.path + ": " + z.spelling(key) }
 
 // readZooCfg reads a ZooKeeper configuration file (Java properties; see "Configuration Parameters" in the ZooKeeper
 // Administrator's Guide). A key may also be written as a system property, with the prefix "zookeeper." or
@@ -48,7 +51,7 @@ func readZooCfg(path string) (*zooCfg, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--zoo-cfg: %w", err)
 	}
-	z := &zooCfg{path: path, said: map[string]string{}, servers: zooServers{}}
+	z := &zooCfg{path: path, values: map[string]string{}, servers: zooServers{}}
 	props, err := z.read()
 	if err != nil {
 		return nil, err
@@ -60,28 +63,31 @@ func readZooCfg(path string) (*zooCfg, error) {
 	for _, key := range props.Keys() {
 		value, _ := props.Get(key)
 		name := strings.TrimPrefix(strings.TrimPrefix(key, "-D"), "zookeeper.")
-		z.said[name] = strings.TrimSpace(value)
-		known, err := z.take(key, name, z.said[name])
+		z.values[name] = strings.TrimSpace(value)
+		known, err := z.addKey(key, name, z.values[name])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", z.origin(key), err)
 		}
 		if !known {
-			ignored = append(ignored, z.written(key))
+			ignored = append(ignored, z.spelling(key))
 		}
 	}
-	if len(ignored) > 0 && len(ignored) == props.Len() && !slices.ContainsFunc(ignored, isZooKeepers) {
+	if len(ignored) > 0 && len(ignored) == props.Len() && !slices.ContainsFunc(ignored, isZooKeeperKey) {
 		return nil, fmt.Errorf("%s is not a zoo.cfg: %s is not a ZooKeeper setting (for a YAML file, use --config)",
 			path, ignored[0])
 	}
-	for _, combine := range []func() error{z.clients, z.admin, z.tls, z.versions, z.auth} {
+	for _, combine := range []func() error{
+		z.deriveListen, z.deriveAdmin, z.deriveTLS, z.deriveTLSVersions, z.deriveAuth,
+	} {
 		if err := combine(); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
 	z.maxSession = z.longestSession()
 	z.ignored = slices.Sorted(slices.Values(ignored))
-	z.Servers, z.ServersKey = len(z.servers), z.written(serverLines)
-	z.Ensemble = z.servers.clientAddresses(cmp.Or(bare(z.said["clientPort"]), bare(z.said["secureClientPort"]), "2181"))
+	z.Servers, z.ServersKey = len(z.servers), z.spelling(serverLines)
+	z.Ensemble = z.servers.clientAddresses(cmp.Or(unquote(z.values["clientPort"]),
+		unquote(z.values["secureClientPort"]), "2181"))
 	return z, nil
 }
 
@@ -89,7 +95,9 @@ func readZooCfg(path string) (*zooCfg, error) {
 var ensembleKey = regexp.MustCompile(`^(-D)?zookeeper\.|Limit$|^(server|group|weight|autopurge|ssl|admin)\.|` +
 	`^(quorum|snap|election|standalone|peerType|preAlloc|forceSync|leaderServes|localSessions|metricsProvider)`)
 
-func isZooKeepers(key string) bool { return zooDiffers[key].how != "" || ensembleKey.MatchString(key) }
+func isZooKeeperKey(key string) bool {
+	return zooUnsupportedKeys[key].message != "" || ensembleKey.MatchString(key)
+}
 
 // read returns the settings in a zoo.cfg or in an hbase-site.xml.
 func (z *zooCfg) read() (*properties.Properties, error) {
@@ -107,30 +115,32 @@ func (z *zooCfg) read() (*properties.Properties, error) {
 	return props, nil
 }
 
-// take handles one key, and reports whether it is known. Some keys set an option directly, and others are combined
+// addKey handles one key, and reports whether it is known. Some keys set an option directly, and others are combined
 // later.
-func (z *zooCfg) take(key, name, value string) (known bool, err error) {
+func (z *zooCfg) addKey(key, name, value string) (known bool, err error) {
 	option := optionOf(name)
-	differs, refused := zooDiffers[name], zooRefused[name]
+	differs, refused := zooUnsupportedKeys[name], zooRefusedKeys[name]
 	switch {
-	case refused.how != "" && refused.matters(value):
-		return true, errors.New(refused.how)
-	case refused.how != "", slices.Contains(zooRead, name), slices.Contains(zooSame, name), z.servers.take(name, value):
+	case refused.message != "" && refused.matters(value):
+		return true, errors.New(refused.message)
+	case refused.message != "", slices.Contains(zooCombinedKeys, name), slices.Contains(zooNoOpKeys, name),
+		z.servers.addLine(name, value):
 		return true, nil
-	case differs.how != "" && differs.matters(value):
-		z.Warnings = append(z.Warnings, z.origin(key)+": "+differs.how)
+	case differs.message != "" && differs.matters(value):
+		z.Warnings = append(z.Warnings, z.origin(key)+": "+differs.message)
 		return true, nil
 	case name == "superUser" || strings.HasPrefix(name, "superUser."):
 		z.supers = append(z.supers, value)
 		return true, nil
 	case strings.HasPrefix(name, "authProvider."):
-		return true, z.provider(key, value)
+		return true, z.checkProvider(key, value)
 	case strings.Contains(name, "clientCertId") && !strings.EqualFold(value, "SDN"):
-		return true, errors.New("clients are known by the subject of their certificate, as in ZooKeeper 3.9, not by other names in it")
+		return true, errors.New("clients are known by the subject of their certificate, as in ZooKeeper 3.9, not by " +
+			"other names in it")
 	case option == "":
 		return false, nil
 	}
-	if value, ok := bounded(name, value); ok {
+	if value, ok := translateNegative(name, value); ok {
 		z.set(option, value, key)
 	}
 	return true, nil
@@ -141,17 +151,18 @@ func (z *zooCfg) set(option, value, key string) {
 	z.settings = append(z.settings, setting{option, value, z.origin(key)})
 }
 
-// on reports whether a key is true by Java's rules.
-func (z *zooCfg) on(name string) bool { return strings.EqualFold(z.said[name], "true") }
+// isTrue reports whether a key is true by Java's rules.
+func (z *zooCfg) isTrue(name string) bool { return strings.EqualFold(z.values[name], "true") }
 
-// bounded translates the negative values of some keys. In ZooKeeper they mean either no limit, which is 0 here, or
-// the default. For the default, ok is false, and the option stays unset.
-func bounded(key, value string) (_ string, ok bool) {
+// translateNegative translates the negative values of some keys. In ZooKeeper they mean either no limit, which is 0
+// here, or the default. For the default, ok is false, and the option stays unset.
+func translateNegative(key, value string) (_ string, ok bool) {
 	if n, err := strconv.Atoi(value); err != nil || n >= 0 {
 		return value, true
 	}
 	switch key {
-	case "maxClientCnxns", "maxCnxns", "request_throttle_max_requests", "throttled_op_wait_time", "largeRequestThreshold", "connection_throttle_freeze_time":
+	case "maxClientCnxns", "maxCnxns", "request_throttle_max_requests", "throttled_op_wait_time",
+		"largeRequestThreshold", "connection_throttle_freeze_time":
 		return "0", true
 	case "minSessionTimeout", "maxSessionTimeout", "netty.server.outstandingHandshake.limit":
 		return "", false
@@ -159,11 +170,11 @@ func bounded(key, value string) (_ string, ok bool) {
 	return value, true
 }
 
-// provider handles an authProvider key. It accepts only ZooKeeper's built-in classes.
-func (z *zooCfg) provider(key, class string) error {
+// checkProvider handles an authProvider key. It accepts only ZooKeeper's built-in classes.
+func (z *zooCfg) checkProvider(key, class string) error {
 	switch strings.TrimPrefix(class, "org.apache.zookeeper.server.auth.") {
 	case "SASLAuthenticationProvider":
-		z.sasl = z.written(key)
+		z.sasl = z.spelling(key)
 	case "X509AuthenticationProvider", "DigestAuthenticationProvider", "IPAuthenticationProvider":
 	default:
 		return fmt.Errorf("the Java class %s cannot be loaded here; the supported schemes are world, digest, ip, "+
@@ -172,15 +183,15 @@ func (z *zooCfg) provider(key, class string) error {
 	return nil
 }
 
-// clients derives --listen.
-func (z *zooCfg) clients() error {
-	if file := z.said["dynamicConfigFile"]; file != "" {
+// deriveListen derives --listen.
+func (z *zooCfg) deriveListen() error {
+	if file := z.values["dynamicConfigFile"]; file != "" {
 		if err := z.servers.read(file); err != nil {
 			return err
 		}
 	}
-	host, port := z.said["clientPortAddress"], z.said["clientPort"]
-	address, err := z.servers.address(z.said["dataDir"])
+	host, port := z.values["clientPortAddress"], z.values["clientPort"]
+	address, err := z.servers.address(z.values["dataDir"])
 	switch {
 	case port != "":
 		z.set("listen", zooAddress(host, port), "clientPort")
@@ -190,47 +201,48 @@ func (z *zooCfg) clients() error {
 		z.set("listen", address, serverLines)
 	case host != "":
 		z.set("listen", zooAddress(host, "2181"), "clientPortAddress")
-	case z.said["secureClientPort"] != "":
+	case z.values["secureClientPort"] != "":
 		z.set("listen", "", "no clientPort") // ZooKeeper opens no plaintext port either
 	}
 	return nil
 }
 
-// admin derives --admin-listen. ZooKeeper's AdminServer is on by default, but hquorum's is on only if the file names
-// its port. It listens on loopback unless the file names an address.
-func (z *zooCfg) admin() error {
-	port := z.said["admin.serverPort"]
-	if port == "" || strings.EqualFold(z.said["admin.enableServer"], "false") {
+// deriveAdmin derives --admin-listen. ZooKeeper's AdminServer is on by default, but hquorum's is on only if the file
+// names its port. It listens on loopback unless the file names an address.
+func (z *zooCfg) deriveAdmin() error {
+	port := z.values["admin.serverPort"]
+	if port == "" || strings.EqualFold(z.values["admin.enableServer"], "false") {
 		return nil
 	}
-	if z.on("admin.forceHttps") {
-		return errors.New("admin.forceHttps: the admin address has no TLS: remove this key, and keep the address on loopback or behind a TLS proxy")
+	if z.isTrue("admin.forceHttps") {
+		return errors.New("admin.forceHttps: the admin address has no TLS: remove this key, and keep the address on " +
+			"loopback or behind a TLS proxy")
 	}
-	z.set("admin-listen", zooAddress(z.said["admin.serverAddress"], port), "admin.serverPort")
+	z.set("admin-listen", zooAddress(z.values["admin.serverAddress"], port), "admin.serverPort")
 	return nil
 }
 
-// tls derives --listen-tls and --tls-client-address-verification.
-func (z *zooCfg) tls() error {
-	host, port := z.said["secureClientPortAddress"], z.said["secureClientPort"]
+// deriveTLS derives --listen-tls and --tls-client-address-verification.
+func (z *zooCfg) deriveTLS() error {
+	host, port := z.values["secureClientPortAddress"], z.values["secureClientPort"]
 	if port != "" {
 		z.set("listen-tls", zooAddress(host, port), "secureClientPort")
 	} else if host != "" {
 		return errors.New("secureClientPortAddress is set but secureClientPort is not")
 	}
-	if z.on("ssl.clientHostnameVerification") && !strings.EqualFold(z.said["ssl.hostnameVerification"], "false") {
+	if z.isTrue("ssl.clientHostnameVerification") && !strings.EqualFold(z.values["ssl.hostnameVerification"], "false") {
 		z.set("tls-client-address-verification", "true", "ssl.clientHostnameVerification")
 	}
 	return nil
 }
 
-// versions derives the minimum and maximum TLS version from ssl.enabledProtocols, or else from ssl.protocol.
-func (z *zooCfg) versions() error {
+// deriveTLSVersions derives the minimum and maximum TLS version from ssl.enabledProtocols, or else from ssl.protocol.
+func (z *zooCfg) deriveTLSVersions() error {
 	key := "ssl.enabledProtocols"
-	if z.said[key] == "" {
+	if z.values[key] == "" {
 		key = "ssl.protocol"
 	}
-	list := z.said[key]
+	list := z.values[key]
 	if list == "" {
 		return nil
 	}
@@ -255,19 +267,19 @@ func (z *zooCfg) versions() error {
 	return nil
 }
 
-// auth derives --sasl-super-users, --audit-log and --require-auth.
-func (z *zooCfg) auth() error {
+// deriveAuth derives --sasl-super-users, --audit-log and --require-auth.
+func (z *zooCfg) deriveAuth() error {
 	if len(z.supers) > 0 {
 		z.set("sasl-super-users", strings.Join(z.supers, ","), "superUser")
 	}
-	if z.on("audit.enable") {
+	if z.isTrue("audit.enable") {
 		z.set("audit-log", "-", "audit.enable") // the file name is in logback.xml, which only Java reads
 	}
-	schemes := z.said["enforce.auth.schemes"]
+	schemes := z.values["enforce.auth.schemes"]
 	switch {
-	case z.on("sessionRequireClientSASLAuth"):
+	case z.isTrue("sessionRequireClientSASLAuth"):
 		z.set("require-auth", "sasl", "sessionRequireClientSASLAuth")
-	case !z.on("enforce.auth.enabled"):
+	case !z.isTrue("enforce.auth.enabled"):
 	case schemes == "":
 		return errors.New("enforce.auth.enabled is set but enforce.auth.schemes is not")
 	default:
@@ -293,7 +305,8 @@ func parseProperties(path, text string) (*properties.Properties, error) {
 		}
 		if comment := strings.TrimSpace(line); comment[0] != '#' && comment[0] != '!' {
 			key, _, _ := strings.Cut(line, "=")
-			return nil, fmt.Errorf("%s:%d: %s: %w", path, i+1, strings.ToValidUTF8(strings.TrimSpace(key), "?"), input.ErrEncoding)
+			return nil, fmt.Errorf("%s:%d: %s: %w", path, i+1, strings.ToValidUTF8(strings.TrimSpace(key), "?"),
+				input.ErrEncoding)
 		}
 		lines[i] = ""
 	}
@@ -307,17 +320,17 @@ func parseProperties(path, text string) (*properties.Properties, error) {
 
 // zooAddress returns host:port. Like ZooKeeper, it accepts an IPv6 address with or without brackets.
 func zooAddress(host, port string) string {
-	return net.JoinHostPort(strings.Trim(bare(host), "[]"), bare(port))
+	return net.JoinHostPort(strings.Trim(unquote(host), "[]"), unquote(port))
 }
 
-// LongerSessions says what follows if hquorum grants longer sessions than the ZooKeeper that it replaces.
+// LongerSessions describes the consequence if hquorum grants longer sessions than the ZooKeeper that it replaces.
 const LongerSessions = "programs that ask for long sessions, such as Hive, will stay registered longer after a crash"
 
 // longestSession returns ZooKeeper's maxSessionTimeout, whose default is 20 ticks. HBase has a default of its own.
 func (z *zooCfg) longestSession() time.Duration {
 	const defaultTick, hbaseDefault = "3000", 90 * time.Second
-	given, _ := strconv.Atoi(z.said["maxSessionTimeout"]) // the options report a bad number
-	tick, _ := strconv.Atoi(cmp.Or(z.said["tickTime"], defaultTick))
+	given, _ := strconv.Atoi(z.values["maxSessionTimeout"]) // the options report a bad number
+	tick, _ := strconv.Atoi(cmp.Or(z.values["tickTime"], defaultTick))
 	switch {
 	case given > 0:
 		return time.Duration(given) * time.Millisecond

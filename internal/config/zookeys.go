@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// zooRead lists the keys that do not map to a single option. readZooCfg combines several of them into an option's
-// value.
-var zooRead = []string{
+// zooCombinedKeys lists the keys that do not map to a single option. readZooCfg combines several of them into an
+// option's value.
+var zooCombinedKeys = []string{
 	"clientPort", "clientPortAddress", "secureClientPort", "secureClientPortAddress", "dynamicConfigFile",
 	"audit.enable",
 	"admin.enableServer", "admin.serverAddress", "admin.serverPort", "admin.forceHttps",
@@ -15,27 +15,27 @@ var zooRead = []string{
 	"enforce.auth.enabled", "enforce.auth.schemes", "sessionRequireClientSASLAuth",
 }
 
-// zooSame lists the keys that have no effect here: hquorum always behaves that way, or they concern the JVM, or they
-// have no effect in ZooKeeper either.
-var zooSame = []string{
+// zooNoOpKeys lists the keys that have no effect here: hquorum always behaves that way, or they concern the JVM, or
+// they have no effect in ZooKeeper either.
+var zooNoOpKeys = []string{
 	"client.certReload", "authProvider.x509", "serverCnxnFactory", "ssl.sslProvider", "fips-mode",
 	"jaasLoginRenew", "requireClientAuthScheme", "kerberos.minReLoginTimeMs", "kerberos.canonicalizeHostNames",
 }
 
 // difference describes how hquorum deviates from a key of zoo.cfg.
 type difference struct {
-	unless string // space-separated values that make no difference; "" if every value does
-	how    string
+	harmlessValues string // space-separated values that make no difference; "" if every value does
+	message        string
 }
 
 func (d difference) matters(value string) bool {
-	return !slices.ContainsFunc(strings.Fields(d.unless),
+	return !slices.ContainsFunc(strings.Fields(d.harmlessValues),
 		func(same string) bool { return strings.EqualFold(value, same) })
 }
 
-// zooDiffers lists the unsupported keys whose effect an operator would miss. Each gets its own warning. Keys about
-// the internals of an ensemble or the JVM are only listed as ignored.
-var zooDiffers = map[string]difference{
+// zooUnsupportedKeys lists the unsupported keys whose effect an operator would miss. Each gets its own warning. Keys
+// about the internals of an ensemble or the JVM are only listed as ignored.
+var zooUnsupportedKeys = map[string]difference{
 	"skipACL": {"no", "ACLs are always checked: open the znodes (hquorum zk " +
 		"setAcl -R / world:anyone:cdrwa), or give clients the identities"},
 	"reconfigEnabled": {"false",
@@ -66,9 +66,9 @@ const (
 	noClasses = "Java classes cannot be loaded here; the scheme of client certificates is x509"
 )
 
-// zooRefused lists the unsupported keys that prevent a start. Ignoring them would admit the wrong clients, or none at
-// all.
-var zooRefused = map[string]difference{
+// zooRefusedKeys lists the unsupported keys that prevent a start. Ignoring them would admit the wrong clients, or none
+// at all.
+var zooRefusedKeys = map[string]difference{
 	"DigestAuthenticationProvider.digestAlg": {"SHA1 SHA-1 SHA", "hquorum hashes digest passwords with SHA1, so " +
 		"the ACLs of this ZooKeeper would let nobody in; change them to x509, sasl or SHA1 hashes, and remove " +
 		"this key"},

@@ -19,14 +19,14 @@ import (
 type zooServers map[string]zooServer // by N
 
 type zooServer struct {
-	host     string
-	clients  string // the client address, after the semicolon
-	called   string // the port in hbase.zookeeper.quorum, if it names one
-	observer bool
+	host          string
+	clientAddress string // the client address, after the semicolon
+	quorumPort    string // the port in hbase.zookeeper.quorum, if it names one
+	observer      bool
 }
 
-// take records a server.N line, and ignores other keys. It reports whether the line names a client address.
-func (z zooServers) take(name, value string) bool {
+// addLine records a server.N line, and ignores other keys. It reports whether the line names a client address.
+func (z zooServers) addLine(name, value string) bool {
 	id, ok := strings.CutPrefix(name, "server.")
 	if !ok {
 		return false
@@ -35,7 +35,7 @@ func (z zooServers) take(name, value string) bool {
 	own, _, _ = strings.Cut(own, "|")         // the first of several addresses
 	clients, _, _ = strings.Cut(clients, ";") // what follows is for TLS, from ZooKeeper 3.10 on
 	observer := strings.HasSuffix(strings.TrimSpace(own), ":observer")
-	z[id] = zooServer{host: hostOf(own), clients: strings.TrimSpace(clients), observer: observer}
+	z[id] = zooServer{host: hostOf(own), clientAddress: strings.TrimSpace(clients), observer: observer}
 	return clients != ""
 }
 
@@ -76,9 +76,9 @@ func (z zooServers) members() (list []string) {
 // clientAddresses returns the voters' client addresses. clientPort applies to lines that name no port.
 func (z zooServers) clientAddresses(clientPort string) (list []string) {
 	for _, s := range z.voters() {
-		host, port, err := net.SplitHostPort(s.clients)
+		host, port, err := net.SplitHostPort(s.clientAddress)
 		if err != nil {
-			port = cmp.Or(s.clients, s.called, clientPort)
+			port = cmp.Or(s.clientAddress, s.quorumPort, clientPort)
 		}
 		if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
 			host = s.host
@@ -96,7 +96,7 @@ func (z zooServers) read(path string) error {
 	}
 	for _, key := range props.Keys() {
 		value, _ := props.Get(key)
-		z.take(key, value)
+		z.addLine(key, value)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (z zooServers) read(path string) error {
 func (z zooServers) address(dataDir string) (string, error) {
 	var all []string
 	for _, s := range z {
-		all = append(all, s.clients)
+		all = append(all, s.clientAddress)
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
@@ -122,7 +122,7 @@ func (z zooServers) address(dataDir string) (string, error) {
 		}
 		own := strings.TrimSpace(string(id))
 		s, known := z[own]
-		if clients = s.clients; !known {
+		if clients = s.clientAddress; !known {
 			return "", fmt.Errorf("%s/myid is %q, and there is no line server.%s", dataDir, own, own)
 		}
 	}
