@@ -14,7 +14,8 @@ func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) {
 		if r.Aborted {
 			state = cell{"aborted: " + r.Reason, red}
 		}
-		t.row(r.Kind, r.Name, r.Table, p.ago(r.Since), len(r.Acquired), fmt.Sprintf("%d of %d", len(r.Reached), len(r.Acquired)), state, broken(r.Origin))
+		t.row(r.Kind, r.Name, r.Table, p.ago(r.Since), len(r.Acquired),
+			fmt.Sprintf("%d of %d", len(r.Reached), len(r.Acquired)), state, problemCell(r.Origin))
 	}
 	p.rows(t, v.Keeping)
 }
@@ -37,7 +38,7 @@ func showSwitches(p *page, s *api.Switches) {
 			t.row(r.Name, is, r.Keeping.Reason)
 			continue
 		}
-		t.row(r.Name, is, r.Keeping.Reason, p.ago(r.Origin.Mtime), r.Origin.Writer, broken(*r.Origin))
+		t.row(r.Name, is, r.Keeping.Reason, p.ago(r.Origin.Mtime), r.Origin.Writer, problemCell(*r.Origin))
 	}
 	p.print(t, "")
 }

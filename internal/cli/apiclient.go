@@ -22,22 +22,25 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 )
 
+// This file has the client of the HTTP API, which most commands use. It turns error responses and connection failures
+// into errors with advice, and selects one server if --admin lists several.
+
 // apiClient is a client of the HTTP API, /v1.
 type apiClient struct {
-	base     string // scheme and host, without a slash at the end
-	source   string // names the server or directory in messages
-	identity string // the client's identity; empty if it does not matter
-	client   *http.Client
-	patience time.Duration
-	past     time.Time    // the moment that is shown, zero for the present
-	at       replay.Point // the same moment, if requests must name it
-	answered atomic.Bool  // the server has answered once
+	base           string // scheme and host, without a slash at the end
+	source         string // names the server or directory in messages
+	identity       string // the client's identity; empty if it does not matter
+	client         *http.Client
+	requestTimeout time.Duration
+	past           time.Time    // the moment that is shown, zero for the present
+	at             replay.Point // the same moment, if requests must name it
+	hasResponded   atomic.Bool  // a request has succeeded
 	// close stops everything that the client has started.
 	close func()
 }
 
-// problem is an error response of the API (RFC 9457).
-type problem struct {
+// problemDetails is an error response of the API (RFC 9457).
+type problemDetails struct {
 	Title  string `json:"title"`
 	Status int    `json:"status"`
 	Detail string `json:"detail"`
@@ -47,7 +50,7 @@ type problem struct {
 		Location string `json:"location"`
 		Value    any    `json:"value"`
 	} `json:"errors"`
-	// Starting means that the server does not serve yet. Problems are those of the quorum that keep it from starting.
+	// Starting means that the server does not serve yet. Problems are the findings that keep it from starting.
 	Starting bool             `json:"starting"`
 	Problems []doctor.Anomaly `json:"problems"`
 }
@@ -55,21 +58,21 @@ type problem struct {
 var (
 	// errNotFound matches a 404 of the API.
 	errNotFound = errors.New("not found")
-	// errStarting matches the answer of a server that does not serve yet.
+	// errStarting matches the response of a server that does not serve yet.
 	errStarting = errors.New("the server is starting")
 )
 
-// refusal is the error for an error response of the API.
-type refusal struct {
+// apiError is the error for an error response of the API.
+type apiError struct {
 	status   int
 	text     string
 	starting bool
-	problems []doctor.Anomaly
+	findings []doctor.Anomaly
 }
 
-func (r *refusal) Error() string { return r.text }
+func (r *apiError) Error() string { return r.text }
 
-func (r *refusal) Is(target error) bool {
+func (r *apiError) Is(target error) bool {
 	return target == errNotFound && r.status == http.StatusNotFound || target == errStarting && r.starting
 }
 
@@ -96,7 +99,7 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 	client := &http.Client{}
 	a := &apiClient{
 		base: adminBase(where), source: where.Host,
-		client: client, patience: o.timeout, close: client.CloseIdleConnections,
+		client: client, requestTimeout: o.timeout, close: client.CloseIdleConnections,
 	}
 	if o.socket != nil {
 		client.Transport, a.source = o.socket.Transport(), o.socket.Address()
@@ -104,17 +107,17 @@ func (o *options) connect(ctx context.Context, now time.Time, errOut io.Writer) 
 		a.source += fmt.Sprintf(" (through the proxy %s in %s_PROXY)", proxy.Host, strings.ToUpper(where.Scheme))
 	}
 	if o.files.at != "" {
-		if err := a.goBack(ctx, o.files.at, now); err != nil {
+		if err := a.selectPast(ctx, o.files.at, now); err != nil {
 			return nil, err
 		}
 		log := Log(errOut)
-		log.Info().Msg(asItWas(a.source, a.past, now))
+		log.Info().Msg(describeMoment(a.source, a.past, now))
 	}
 	return a, nil
 }
 
-// goBack makes all further requests ask about a moment in the past.
-func (a *apiClient) goBack(ctx context.Context, at string, now time.Time) (err error) {
+// selectPast makes all further requests read the state at a moment in the past.
+func (a *apiClient) selectPast(ctx context.Context, at string, now time.Time) (err error) {
 	if a.at, err = replay.Parse(at, now); err != nil {
 		return err
 	}
@@ -132,18 +135,18 @@ func (a *apiClient) goBack(ctx context.Context, at string, now time.Time) (err e
 // startingDelay is the time between two requests to a server that is starting.
 const startingDelay = 100 * time.Millisecond
 
-// get returns the response body for a path below /v1. Until the server has answered once, get retries while it is
-// starting. If that times out, the error is the server's last explanation.
+// get returns the response body for a path below /v1. Until the first successful response, get retries while the server
+// reports that it is starting. If that times out, the error is the last reason that the server gave.
 func (a *apiClient) get(ctx context.Context, path string, query url.Values) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, a.patience)
+	ctx, cancel := context.WithTimeout(ctx, a.requestTimeout)
 	defer cancel()
 	for starting := error(nil); ; {
 		body, err := a.getOnce(ctx, path, query)
-		a.answered.CompareAndSwap(false, err == nil)
+		a.hasResponded.CompareAndSwap(false, err == nil)
 		switch {
 		case err != nil && starting != nil && ctx.Err() != nil:
 			return nil, starting
-		case !errors.Is(err, errStarting) || a.answered.Load():
+		case !errors.Is(err, errStarting) || a.hasResponded.Load():
 			return body, err
 		}
 		starting = err
@@ -168,22 +171,22 @@ func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) 
 		return nil, fmt.Errorf("%s is not the URL of an admin port, such as http://127.0.0.1:8080: %w", a.source, err)
 	}
 	request.Header.Set("Accept", "application/json")
-	answer, err := a.client.Do(request)
+	response, err := a.client.Do(request)
 	if err != nil {
 		return nil, a.explain(err)
 	}
-	defer answer.Body.Close()
-	kind := answer.Header.Get("Content-Type")
+	defer response.Body.Close()
+	kind := response.Header.Get("Content-Type")
 	switch {
-	case answer.StatusCode == http.StatusOK && !strings.HasPrefix(kind, "text/html"):
-		body, err := io.ReadAll(answer.Body)
+	case response.StatusCode == http.StatusOK && !strings.HasPrefix(kind, "text/html"):
+		body, err := io.ReadAll(response.Body)
 		if err != nil {
 			return nil, a.explain(err)
 		}
 		return body, nil
 	case strings.HasPrefix(kind, "application/problem+json"):
-		var p problem
-		if err := json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&p); err != nil {
+		var p problemDetails
+		if err := json.NewDecoder(io.LimitReader(response.Body, 1<<20)).Decode(&p); err != nil {
 			return nil, a.explain(err)
 		}
 		text := p.Detail
@@ -200,42 +203,43 @@ func (a *apiClient) getOnce(ctx context.Context, path string, query url.Values) 
 				text += "; check: " + e.Message
 			}
 		}
-		if answer.StatusCode == http.StatusForbidden {
-			text += a.denied()
+		if response.StatusCode == http.StatusForbidden {
+			text += a.deniedHint()
 		}
-		return nil, &refusal{answer.StatusCode, text, p.Starting, p.Problems}
-	case answer.StatusCode >= http.StatusBadRequest && answer.StatusCode != http.StatusNotFound:
-		return nil, fmt.Errorf("%s answered %s%s", a.source, answer.Status, reason(answer))
+		return nil, &apiError{response.StatusCode, text, p.Starting, p.Problems}
+	case response.StatusCode >= http.StatusBadRequest && response.StatusCode != http.StatusNotFound:
+		return nil, fmt.Errorf("%s answered %s%s", a.source, response.Status, responseReason(response))
 	}
 	return nil, fmt.Errorf("%s answered %s, but without hquorum's /v1: is it the --admin-listen address of this "+
-		"hquorum version?", a.source, answer.Status)
+		"hquorum version?", a.source, response.Status)
 }
 
-// reason returns the explanation in an error from hquorum or from a proxy, ready to follow its status.
-func reason(answer *http.Response) string {
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 500)) // on an error, the status alone will do
-	if len(text) == 0 || !strings.HasPrefix(answer.Header.Get("Content-Type"), "text/plain") {
+// responseReason returns the explanation in an error response from hquorum or from a proxy, formatted to follow the
+// HTTP status in a message.
+func responseReason(response *http.Response) string {
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 500)) // on an error, the status alone will do
+	if len(text) == 0 || !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 		return "; is there a proxy in between, or is this not the --admin-listen address of an hquorum?"
 	}
 	return ": " + Clean(strings.TrimSpace(string(text)))
 }
 
-// denied returns what to add to the text of an error that an ACL has caused.
-func (a *apiClient) denied() string {
+// deniedHint returns the text to append to an error that an ACL has caused.
+func (a *apiClient) deniedHint() string {
 	if a.identity == "" {
 		return ""
 	}
 	return "; its ACL denies access, and you are " + a.identity
 }
 
-// explain turns a connection error into one that says what to do.
+// explain turns a connection error into one with advice.
 func (a *apiClient) explain(err error) error {
 	var timeout net.Error
 	var name *net.DNSError
 	var dial *net.OpError
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
-		return fmt.Errorf("%s did not answer within %v (--timeout)", a.source, a.patience)
+		return fmt.Errorf("%s did not answer within %v (--timeout)", a.source, a.requestTimeout)
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
 	case errors.As(err, &dial) && dial.Op == "proxyconnect":
@@ -245,8 +249,10 @@ func (a *apiClient) explain(err error) error {
 		return fmt.Errorf("%s: no such host %q", a.source, name.Name)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("nothing listens at %s: is hquorum running there, with --admin-listen?", a.source)
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE),
-		strings.Contains(err.Error(), "malformed HTTP"), strings.Contains(err.Error(), "server closed idle connection"): // net/http keeps these two for itself
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET),
+		errors.Is(err, syscall.EPIPE),
+		// net/http does not export these two errors.
+		strings.Contains(err.Error(), "malformed HTTP"), strings.Contains(err.Error(), "server closed idle connection"):
 		return fmt.Errorf("%s does not speak HTTP: "+
 			"if that is the port of ZooKeeper's protocol, give it as --zk host:port", a.source)
 	}
@@ -283,7 +289,7 @@ func AdminURL(text string) (*url.URL, error) {
 // hostThenComma matches the end of a URL with a user and a port, if another URL follows.
 var hostThenComma = regexp.MustCompile(`@[^@,]+:\d+/?,`)
 
-// splitAdmins returns the URLs in the value of --admin. A comma in a password separates nothing.
+// splitAdmins returns the URLs in the value of --admin. A comma inside a password is not a separator.
 func splitAdmins(text string) []string {
 	one, err := AdminURL(text)
 	if err == nil && one.User != nil && !strings.Contains(one.Host+one.Path, ",") && !hostThenComma.MatchString(text) {
@@ -296,20 +302,20 @@ func splitAdmins(text string) []string {
 	return all
 }
 
-// standing is how an admin port has answered. The best comes first.
-type standing int
+// adminState is the result of probing an admin port. Lower values are better.
+type adminState int
 
 const (
-	serves standing = iota
-	answers
-	silent
-	unreachable
+	adminReady adminState = iota
+	adminNotReady
+	adminTimedOut
+	adminUnreachable
 )
 
-// adminPatience is how long a server of a list may keep a command from choosing a later one.
-const adminPatience = time.Second
+// chooseAdminTimeout is how long chooseAdmin waits for a server before it moves on to later ones in the list.
+const chooseAdminTimeout = time.Second
 
-// chooseAdmin returns the first of the servers in --admin that has the best standing.
+// chooseAdmin probes the servers in --admin, and returns the first one of those with the best adminState.
 func chooseAdmin(ctx context.Context, transport http.RoundTripper, list string) (*url.URL, error) {
 	var all []*url.URL
 	var hosts []string
@@ -323,45 +329,45 @@ func chooseAdmin(ctx context.Context, transport http.RoundTripper, list string) 
 	if len(all) == 1 {
 		return all[0], nil
 	}
-	asking, cancel := context.WithTimeout(ctx, adminPatience)
+	probeCtx, cancel := context.WithTimeout(ctx, chooseAdminTimeout)
 	defer cancel()
-	standings := make([]chan standing, len(all))
+	states := make([]chan adminState, len(all))
 	for i, where := range all {
-		standings[i] = make(chan standing, 1)
-		go func() { standings[i] <- standingOf(asking, transport, where) }()
+		states[i] = make(chan adminState, 1)
+		go func() { states[i] <- probeAdmin(probeCtx, transport, where) }()
 	}
-	chosen, best := all[0], unreachable
-	for i := 0; i < len(all) && best != serves; i++ {
-		s := <-standings[i]
+	chosen, best := all[0], adminUnreachable
+	for i := 0; i < len(all) && best != adminReady; i++ {
+		s := <-states[i]
 		if s < best {
 			chosen, best = all[i], s
 		}
 	}
-	if best == unreachable {
+	if best == adminUnreachable {
 		return nil, fmt.Errorf("cannot connect to any of %s: is hquorum running there, with --admin-listen?",
 			strings.Join(hosts, ", "))
 	}
 	return chosen, nil
 }
 
-func standingOf(ctx context.Context, transport http.RoundTripper, admin *url.URL) standing {
+func probeAdmin(ctx context.Context, transport http.RoundTripper, admin *url.URL) adminState {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, adminBase(admin)+"/readyz", nil)
 	if err != nil {
-		return unreachable
+		return adminUnreachable
 	}
 	request.Close = true
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return silent
+		return adminTimedOut
 	case err != nil:
-		return unreachable
+		return adminUnreachable
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return answers
+		return adminNotReady
 	}
-	return serves
+	return adminReady
 }
 
 // adminBase returns an admin port's URL without the slash or the /v1 that users may add.

@@ -30,9 +30,9 @@ func TestSplitAdmins(t *testing.T) {
 type namedServers struct{}
 
 func (namedServers) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer := httptest.NewRecorder()
-	answer.Header().Set("Content-Type", "text/plain")
-	answer.Header().Set("Cache-Control", "no-store")
+	response := httptest.NewRecorder()
+	response.Header().Set("Content-Type", "text/plain")
+	response.Header().Set("Cache-Control", "no-store")
 	switch strings.TrimRight(r.URL.Host, "12") {
 	case "dead":
 		return nil, http.ErrServerClosed
@@ -40,10 +40,10 @@ func (namedServers) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	case "starting":
-		answer.WriteHeader(http.StatusServiceUnavailable)
+		response.WriteHeader(http.StatusServiceUnavailable)
 	}
-	_, err := answer.WriteString("words")
-	return answer.Result(), err
+	_, err := response.WriteString("words")
+	return response.Result(), err
 }
 
 func TestChooseAdmin(t *testing.T) {
@@ -87,15 +87,14 @@ func answerStarting(w http.ResponseWriter, reason string) {
 	_, _ = io.WriteString(w, `{"status": 503, "starting": true, "detail": "starting: `+reason+`"}`)
 }
 
-// TestSaysWhyNothingIsServed checks that the error says what a server is waiting for if it does not start in time.
-func TestSaysWhyNothingIsServed(t *testing.T) {
+func TestTimeoutReportsWhyTheServerIsStillStarting(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		answerStarting(w, "it has a reason")
 	}))
 	defer server.Close()
 	_, _, err := run(t, nil, "status", "--admin", server.URL, "--timeout", "300ms")
 	if err == nil || !strings.Contains(err.Error(), "starting: it has a reason") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v; want the reason that the server gave", err)
 	}
 }
 
@@ -110,7 +109,7 @@ func TestWaitsForAStart(t *testing.T) {
 		_, _ = io.WriteString(w, "here")
 	}))
 	defer server.Close()
-	a := &apiClient{base: server.URL, client: server.Client(), patience: time.Minute}
+	a := &apiClient{base: server.URL, client: server.Client(), requestTimeout: time.Minute}
 	if body, err := a.get(t.Context(), "/state", nil); string(body) != "here" || err != nil || asked != 3 {
 		t.Errorf("%q, %v, asked %d times", body, err, asked)
 	}

@@ -11,8 +11,11 @@ import (
 	"github.com/hquorum/hquorum/internal/server"
 )
 
-// damageFound is the exit code of check for damaged data.
-const damageFound ExitCode = 2
+// This file has the commands check, which verifies the stored data, and check-backend, which checks that serve could
+// use an etcd, a PD or a disk.
+
+// exitDamaged is the exit code of check for damaged data.
+const exitDamaged ExitCode = 2
 
 func checkCommand() *cobra.Command {
 	var storage storageOptions
@@ -36,7 +39,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := storage.load(cmd, byAsking); err != nil {
+			if err := storage.load(cmd, preferServer); err != nil {
 				return err
 			}
 			ctx, stop := server.NotifyWorking(cmd.Context())
@@ -48,9 +51,9 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 			if err != nil {
 				return err
 			}
-			err = out.print(cmd.OutOrStdout(), v, func(row func(...any)) { showVerdict(v, row) })
+			err = out.print(cmd.OutOrStdout(), v, func(row func(...any)) { showCheckResult(v, row) })
 			if err == nil && !v.Intact {
-				err = damageFound
+				err = exitDamaged
 			}
 			return err
 		},
@@ -60,7 +63,7 @@ Exit code: 0 the data is intact; 1 it could not be checked; 2 it is damaged.`,
 	return cmd
 }
 
-func showVerdict(v server.Verdict, row func(...any)) {
+func showCheckResult(v server.Verdict, row func(...any)) {
 	switch {
 	case !v.Intact:
 		row("result", "DAMAGED")
@@ -86,12 +89,13 @@ func showVerdict(v server.Verdict, row func(...any)) {
 	}
 }
 
-// unusable is the exit code for a backend on which serve would not start.
-const unusable ExitCode = 2
+// exitUnusable is the exit code for a backend on which serve would not start.
+const exitUnusable ExitCode = 2
 
 // storageFlags are the options of serve that say where the data is kept.
 var storageFlags = []string{
-	"data-dir", "etcd-endpoints", "prefix", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-user", "etcd-password", "etcd-password-file", "jute-maxbuffer",
+	"data-dir", "etcd-endpoints", "prefix", "etcd-cacert", "etcd-cert", "etcd-key", "etcd-user", "etcd-password",
+	"etcd-password-file", "jute-maxbuffer",
 	"members", "secret-file", "name", "listen-peer", "peer-cacert", "peer-cert", "peer-key",
 }
 
@@ -113,16 +117,16 @@ Exit code: 0 serve can use it; 1 the check failed; 2 serve would refuse it, or i
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := storage.load(cmd, directly); err != nil {
+			if err := storage.load(cmd, accessDirect); err != nil {
 				return err
 			}
 			report, err := backend.Check(cmd.Context(), storage.options.Backend(zerolog.Nop()))
 			if err != nil {
 				return err
 			}
-			err = out.print(cmd.OutOrStdout(), report, func(row func(...any)) { showReport(report, row) })
+			err = out.print(cmd.OutOrStdout(), report, func(row func(...any)) { showBackendReport(report, row) })
 			if err == nil && !report.Usable {
-				err = unusable
+				err = exitUnusable
 			}
 			return err
 		},
@@ -132,7 +136,7 @@ Exit code: 0 serve can use it; 1 the check failed; 2 serve would refuse it, or i
 	return cmd
 }
 
-func showReport(r backend.Report, row func(...any)) {
+func showBackendReport(r backend.Report, row func(...any)) {
 	row("SUBJECT", "FOUND", "VERDICT", "NOTE")
 	for _, f := range r.Findings {
 		row(f.Subject, f.Found, f.Verdict, f.Note)

@@ -24,7 +24,10 @@ import (
 	"github.com/hquorum/hquorum/internal/server"
 )
 
-// environment is what commands take from the process that they run in.
+// This file has what the client commands share: how a command is set up and run as a job, how a response of the API is
+// printed, and how the HBase cluster is selected.
+
+// environment is what commands need from the process that they run in. Tests replace it.
 type environment struct {
 	lookup func(string) (string, bool) // os.LookupEnv
 	now    func() time.Time
@@ -34,16 +37,18 @@ type environment struct {
 
 // The groups of commands in --help.
 const (
-	looking       = "look"
-	participating = "take"
-	likeZkCli     = "zk"
+	groupInspect     = "look"
+	groupParticipate = "take"
+	groupZK          = "zk"
 )
 
 var groups = []*cobra.Group{
-	{ID: looking, Title: "Inspecting HBase and the quorum:"}, {ID: participating, Title: "Taking part in a cluster:"}, {ID: likeZkCli, Title: "ZooKeeper's own commands:"},
+	{ID: groupInspect, Title: "Inspecting HBase and the quorum:"},
+	{ID: groupParticipate, Title: "Taking part in a cluster:"},
+	{ID: groupZK, Title: "ZooKeeper's own commands:"},
 }
 
-// job is a running command.
+// job is the state of one run of a command: its options, its API client and its outputs.
 type job struct {
 	*options
 	*apiClient // nil for a command that opens a session with the quorum
@@ -59,10 +64,10 @@ type job struct {
 // apiCommand adds the shared flags and RunE to a command that uses the HTTP API. The caller has already registered the
 // command's own flags.
 func (e environment) apiCommand(cmd *cobra.Command, o *options, run func(context.Context, *job, []string) error) *cobra.Command {
-	if o.calls = calledBy(cmd.Name()); o.calls != nil {
+	if o.probeTargets = serversToProbe(cmd.Name()); o.probeTargets != nil {
 		o.hbase = &HBaseCredentials{}
 	}
-	o.queues = o.judges || showsQueues(cmd.Name())
+	o.needsQueues = o.givesVerdict || needsQueues(cmd.Name())
 	o.registerAPI(cmd.Flags())
 	_ = cmd.RegisterFlagCompletionFunc("cluster", e.completeClusters(o)) // fails only for an unknown flag
 	if cmd.Flags().Lookup("until") != nil && cmd.Flags().Lookup("at") != nil {
@@ -98,14 +103,14 @@ func (e environment) command(cmd *cobra.Command, o *options, run func(context.Co
 			return err
 		}
 		out, errOut := cmd.OutOrStdout(), cmd.ErrOrStderr()
-		o.remark(errOut)
+		o.printWarnings(errOut)
 		ctx, stop := server.NotifyWorking(cmd.Context())
 		defer stop()
 		j := &job{
 			options: o, env: e, errOut: errOut, events: out, flags: cmd.Flags(),
 			page: page{w: out, now: e.now().In(e.zone), zone: e.zone, colour: Colours(out, e.lookup)},
 		}
-		if o.lasting {
+		if o.longRunning {
 			server.IgnoreSIGPIPE()
 			second, forget := server.NotifySecond()
 			defer forget()
@@ -148,8 +153,8 @@ func (j *job) printEvent(v any, format string, args ...any) error {
 	return err
 }
 
-// printAnswer prints a response of the API and returns it decoded. show prints the table format.
-func printAnswer[T any](j *job, body []byte, show func(*page, *T)) (*T, error) {
+// printResponse prints a response of the API and returns it decoded. show prints the table format.
+func printResponse[T any](j *job, body []byte, show func(*page, *T)) (*T, error) {
 	if j.output != asTable {
 		if err := j.output.write(j.w, body); err != nil { // unchanged, with fields that this version does not know
 			return nil, err
@@ -160,20 +165,20 @@ func printAnswer[T any](j *job, body []byte, show func(*page, *T)) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := j.warn(body); err != nil {
+	if err := j.warnIfStale(body); err != nil {
 		return nil, err
 	}
 	show(&j.page, v)
 	return v, j.page.err
 }
 
-// printResult is like printAnswer for a value that the command has built itself.
+// printResult is like printResponse for a value that the command has built itself.
 func printResult[T any](j *job, v *T, show func(*page, *T)) error {
 	body, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	_, err = printAnswer(j, body, show)
+	_, err = printResponse(j, body, show)
 	return err
 }
 
@@ -183,7 +188,7 @@ func allPages[T any](ctx context.Context, j *job, path, parameter string, query 
 	all := new(T)
 	for {
 		var page T
-		if err := ask(ctx, j, path, query, &page); err != nil {
+		if err := getJSON(ctx, j, path, query, &page); err != nil {
 			return nil, err
 		}
 		next := add(all, &page)
@@ -194,8 +199,8 @@ func allPages[T any](ctx context.Context, j *job, path, parameter string, query 
 	}
 }
 
-// warn prints a warning above an answer if its data is stale or the server reports a problem.
-func (j *job) warn(body []byte) error {
+// warnIfStale prints a warning above a response if its data is stale or the server reports a problem.
+func (j *job) warnIfStale(body []byte) error {
 	of, err := decode[struct {
 		State hbasemodel.State `json:"state"`
 	}](j.apiClient, body)
@@ -205,51 +210,55 @@ func (j *job) warn(body []byte) error {
 	if err != nil || of.State.Phase != monitor.Gone {
 		return err
 	}
-	who, how := j.absence(of.State)
+	who, how := j.describeOutage(of.State)
 	warning := fmt.Sprintf("The %s has been %s (%s). This is the last known state.", who, how, of.State.Problem)
 	j.line("%s", j.paint(cell{Clean(warning), red}))
 	return nil
 }
 
-// absence says what is at fault in the phase lookout.Gone, and for how long. A server that has stepped aside has just
-// heard that the others serve.
-func (p *page) absence(s hbasemodel.State) (who, how string) {
+// describeOutage returns what is unavailable in the phase monitor.Gone, and in what way and for how long. If the server
+// has stepped aside, it knows that the other members still serve, so the quorum is not at fault.
+func (p *page) describeOutage(s hbasemodel.State) (who, how string) {
 	if s.Aside {
 		return "server", "behind the others for " + p.lasted(s.Since)
 	}
 	return "quorum", "unreachable for " + p.lasted(s.Since)
 }
 
-// view sets up a command that prints the API's answer for one path, which is relative to the cluster.
-func view[T any](e environment, cmd *cobra.Command, path string, show func(*page, *T)) *cobra.Command {
-	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error { return ofCluster(ctx, j, path, nil, show) })
+// viewCommand sets up a command that prints the API's response for one path, which is relative to the cluster.
+func viewCommand[T any](e environment, cmd *cobra.Command, path string, show func(*page, *T)) *cobra.Command {
+	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error {
+		return printClusterResource(ctx, j, path, nil, show)
+	})
 }
 
-// ofCluster prints the answer for a path that is relative to the cluster.
-func ofCluster[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
-	cluster, err := j.one(ctx)
+// printClusterResource prints the response for a path that is relative to the cluster.
+func printClusterResource[T any](
+	ctx context.Context, j *job, path string, query url.Values, show func(*page, *T),
+) error {
+	cluster, err := j.selectedCluster(ctx)
 	if err != nil {
 		return err
 	}
-	return ofQuorum(ctx, j, below(cluster, path), query, show)
+	return printResource(ctx, j, clusterPath(cluster, path), query, show)
 }
 
-// ofQuorum prints the answer for a path that is relative to /v1. If that says only that the quorum cannot tell, the
-// command fails with the reason. JSON and YAML are printed all the same.
-func ofQuorum[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
+// printResource prints the response for a path that is relative to /v1. If the response is empty because the quorum
+// does not have that information, the command fails with the reason. JSON and YAML are printed even then.
+func printResource[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
 	body, err := j.get(ctx, path, query)
 	if err != nil {
 		return err
 	}
-	untold := whyUntold(body)
-	if untold == nil || j.output != asTable {
-		_, err = printAnswer(j, body, show)
+	unavailable := unavailableError(body)
+	if unavailable == nil || j.output != asTable {
+		_, err = printResponse(j, body, show)
 	}
-	return cmp.Or(err, untold)
+	return cmp.Or(err, unavailable)
 }
 
-// whyUntold returns an error if a response of the API is empty because the quorum does not know the answer.
-func whyUntold(body []byte) error {
+// unavailableError returns an error if a response of the API is empty because the quorum does not have the information.
+func unavailableError(body []byte) error {
 	a := struct {
 		apitypes.Completeness
 		Keeping hbasemodel.Keeping `json:"keeping"`
@@ -265,27 +274,28 @@ func whyUntold(body []byte) error {
 	return nil
 }
 
-// getOfCluster returns the answer for a path that is relative to the cluster that [job.one] selects.
-func (j *job) getOfCluster(ctx context.Context, path string, query url.Values) ([]byte, error) {
-	cluster, err := j.one(ctx)
+// getClusterResource returns the response for a path that is relative to the cluster that [job.selectedCluster]
+// returns.
+func (j *job) getClusterResource(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	cluster, err := j.selectedCluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return j.get(ctx, below(cluster, path), query)
+	return j.get(ctx, clusterPath(cluster, path), query)
 }
 
-// below returns the API path of a cluster's resource.
-func below(cluster, path string) string {
+// clusterPath returns the API path of a cluster's resource.
+func clusterPath(cluster, path string) string {
 	return "/clusters/" + url.PathEscape(strings.TrimPrefix(cluster, "/")) + path
 }
 
 // clusters returns all known clusters. It waits for a server that has just started and is still loading the tree.
 func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
-	waiting, cancel := context.WithTimeout(ctx, j.patience)
+	waiting, cancel := context.WithTimeout(ctx, j.requestTimeout)
 	defer cancel()
 	var list api.Clusters
 	for {
-		if err := ask(ctx, j, "/clusters", nil, &list); err != nil {
+		if err := getJSON(ctx, j, "/clusters", nil, &list); err != nil {
 			return nil, err
 		}
 		if list.State.Phase != monitor.Starting || timeouts.Sleep(waiting, 50*time.Millisecond) != nil {
@@ -298,7 +308,7 @@ func (j *job) clusters(ctx context.Context) ([]*hbasemodel.Cluster, error) {
 	}
 	missing := len(list.Rows) == 0 || j.cluster != "" && !slices.Contains(parentsOf(list.Rows), j.cluster)
 	if missing && list.State.Hidden != "" {
-		return nil, fmt.Errorf("%s %w. %s", j.source, errNotShown, list.State.Hidden)
+		return nil, fmt.Errorf("%s %w. %s", j.source, errNotVisible, list.State.Hidden)
 	}
 	return list.Rows, nil
 }
@@ -314,26 +324,27 @@ func parentsOf(clusters []*hbasemodel.Cluster) (parents []string) {
 // errNoCluster means that the quorum has no HBase cluster.
 var errNoCluster = errors.New("no HBase yet")
 
-// errNotShown means that a cluster does not exist, or is hidden from visitors.
-var errNotShown = errors.New("shows no such cluster")
+// errNotVisible means that a cluster does not exist, or is hidden from visitors.
+var errNotVisible = errors.New("shows no such cluster")
 
 // noHBaseHint explains how a cluster comes to appear in an empty quorum.
 const noHBaseHint = "it appears when a master starts whose hbase.zookeeper.quorum (hbase-site.xml) is this quorum " +
 	"(but if its znodes were deleted, stop the masters, start none, and see docs/backups.md)"
 
-// chosen returns the cluster of --cluster, or all clusters that are not jobs.
-func (j *job) chosen(ctx context.Context) ([]string, error) {
+// selectedClusters returns the cluster of --cluster, or else all clusters. If there is an HBase, it leaves out the
+// parent znodes of jobs.
+func (j *job) selectedClusters(ctx context.Context) ([]string, error) {
 	known, err := j.clusters(ctx)
 	if err != nil {
 		return nil, err
 	}
 	// A cluster that was deleted must not make --cluster necessary.
 	existing := slices.DeleteFunc(slices.Clone(known), (*hbasemodel.Cluster).Deleted)
-	if !j.judges && j.cluster == "" && len(existing) > 0 {
+	if !j.givesVerdict && j.cluster == "" && len(existing) > 0 {
 		known = existing
 	}
 	for _, c := range known {
-		if !j.judges && c.Deleted() && cmp.Or(j.cluster, c.Parent) == c.Parent {
+		if !j.givesVerdict && c.Deleted() && cmp.Or(j.cluster, c.Parent) == c.Parent {
 			j.logf("the znodes of %s were deleted: see hquorum status", Clean(c.Parent))
 		}
 	}
@@ -357,9 +368,10 @@ func (j *job) chosen(ctx context.Context) ([]string, error) {
 		j.source, j.cluster, strings.Join(all, ", "))
 }
 
-// one returns the cluster of --cluster, or the only cluster. A single child of / wins over deeper ones.
-func (j *job) one(ctx context.Context) (string, error) {
-	some, err := j.chosen(ctx)
+// selectedCluster returns the cluster of --cluster, or the only cluster. If exactly one cluster is a direct child of /,
+// it is preferred to deeper ones.
+func (j *job) selectedCluster(ctx context.Context) (string, error) {
+	some, err := j.selectedClusters(ctx)
 	if err != nil {
 		return "", err
 	}

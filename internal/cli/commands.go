@@ -18,35 +18,35 @@ func (e environment) commands() []*cobra.Command {
 	all := []*cobra.Command{
 		statusCommand(e),
 		quorumCommand(e),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "masters", Short: "The active master, its backups, and earlier masters",
 			Example: `  hquorum masters
   hquorum masters -o json | jq -r .active.server`,
 		}, "/master", showMasters),
 		electCommand(e),
 		serversCommand(e),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "meta", Short: "The servers of hbase:meta and its replicas",
 			Example: `  hquorum meta
   hquorum meta -o json | jq -r '.rows[0].server'`,
 		}, "/meta", showMeta),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "tables", Short: "The tables and their states",
 			Example: `  hquorum tables
   hquorum tables -o json | jq -r '.rows[] | select(.state != "ENABLED") | .name'`,
 		}, "/tables", showTables),
 		locateCommand(e),
 		schemaCommand(e),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "namespaces", Short: "The namespaces",
 			Example: `  hquorum namespaces`,
 		}, "/namespaces", showNamespaces),
 		replicationCommand(e),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "procedures", Short: "Snapshots, flushes and log rolls in progress",
 			Example: `  hquorum procedures`,
 		}, "/procedures", showProcedures),
-		view(e, &cobra.Command{
+		viewCommand(e, &cobra.Command{
 			Use: "switches", Short: "Balancer, normalizer, split, merge: on or off",
 			Example: `  hquorum switches
   hquorum switches -o yaml`,
@@ -65,7 +65,7 @@ func (e environment) commands() []*cobra.Command {
 		zkCommand(e),
 	}
 	for _, c := range all {
-		c.GroupID = cmp.Or(c.GroupID, looking)
+		c.GroupID = cmp.Or(c.GroupID, groupInspect)
 	}
 	return all
 }
@@ -94,8 +94,8 @@ Live servers have their full names (host,port,startcode), which hquorum rs drain
   hquorum rs -o json | jq '.rows | length'`,
 	}
 	cmd.Flags().BoolVar(&dead, "dead", false, "show the masters and region servers that left, and why")
-	o := &options{anyCluster: true, earliest: "all that are known"}
-	cmd.PreRun = func(*cobra.Command, []string) { o.historic = dead }
+	o := &options{anyCluster: true, sinceDefault: "all that are known"}
+	cmd.PreRun = func(*cobra.Command, []string) { o.needsHistory = dead }
 	e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		query := url.Values{}
 		if err := j.addSince(query); err != nil {
@@ -103,11 +103,11 @@ Live servers have their full names (host,port,startcode), which hquorum rs drain
 		}
 		switch {
 		case dead:
-			return ofCluster(ctx, j, "/dead", query, showDead)
+			return printClusterResource(ctx, j, "/dead", query, showDead)
 		case j.since != "":
 			return errors.New("--since needs --dead: it shows which servers left from then on")
 		}
-		return ofCluster(ctx, j, "/regionservers", nil, showServers)
+		return printClusterResource(ctx, j, "/regionservers", nil, showServers)
 	})
 	cmd.AddCommand(registerCommand(e), drainCommand(e))
 	return cmd
@@ -123,9 +123,10 @@ func replicationCommand(e environment) *cobra.Command {
 	cmd.Flags().BoolVar(&orphans, "orphans", false, "only queues of peers that do not exist")
 	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error {
 		if orphans {
-			return ofCluster(ctx, j, "/replication/orphans", nil, func(p *page, l *api.List[hbasemodel.Queue]) { showQueues(p, l.Rows, l.Keeping) })
+			return printClusterResource(ctx, j, "/replication/orphans", nil,
+				func(p *page, l *api.List[hbasemodel.Queue]) { showQueues(p, l.Rows, l.Keeping) })
 		}
-		return ofCluster(ctx, j, "/replication", nil, showReplication)
+		return printClusterResource(ctx, j, "/replication", nil, showReplication)
 	})
 }
 
@@ -145,10 +146,10 @@ expires if it stays silent, and its longest recent silence. A ZooKeeper shows le
 		if role != "" {
 			query.Set("role", role)
 		}
-		return ofQuorum(ctx, j, "/sessions", query, func(p *page, s *api.Sessions) {
+		return printResource(ctx, j, "/sessions", query, func(p *page, s *api.Sessions) {
 			p.missing(s.Completeness)
 			showSessions(p, s.Rows)
-			j.noteOwn("session")
+			j.noteOwnIncluded("session")
 		})
 	})
 }
@@ -168,18 +169,18 @@ also by a recursive watch above it. With --session, it lists the paths that a se
 	cmd.Flags().StringVar(&session, "session", "", "list the watches of the session with this ID")
 	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, args []string) error {
 		if len(args) > 0 || session != "" {
-			return ofQuorum(ctx, j, "/watchers", url.Values{"path": args, "session": {session}}, showWatchers)
+			return printResource(ctx, j, "/watchers", url.Values{"path": args, "session": {session}}, showWatchers)
 		}
-		return ofQuorum(ctx, j, "/watches", nil, func(p *page, w *api.Watches) {
+		return printResource(ctx, j, "/watches", nil, func(p *page, w *api.Watches) {
 			p.missing(w.Completeness)
 			showWatches(p, &w.Watches.Watches)
-			j.noteOwn("watches")
+			j.noteOwnIncluded("watches")
 		})
 	})
 }
 
-// noteOwn notes that a list includes the command's own session or watches, if the command has a session.
-func (j *job) noteOwn(own string) {
+// noteOwnIncluded notes that a list includes the command's own session or watches, if the command has a session.
+func (j *job) noteOwnIncluded(own string) {
 	if j.admin == "" && !j.files.Given() {
 		j.note("This command's own %s included.", own)
 	}
@@ -191,7 +192,7 @@ func zkdumpCommand(e environment) *cobra.Command {
 		Long:    "Prints the text of HBase's own zkdump, as on the master's zk.jsp. It works without a live master too.",
 		Example: `  hquorum zkdump`,
 	}, &options{}, func(ctx context.Context, j *job, _ []string) error {
-		body, err := j.getOfCluster(ctx, "/zkdump", nil)
+		body, err := j.getClusterResource(ctx, "/zkdump", nil)
 		if err != nil {
 			return err
 		}
@@ -214,7 +215,7 @@ Kafka, Solr, BookKeeper, Flink, Patroni, and the NameNodes and ResourceManagers 
 		Example: `  hquorum others
   hquorum others -o json | jq -r '.rows[] | select(.problem) | .program'`,
 	}, &options{anyCluster: true}, func(ctx context.Context, j *job, _ []string) error {
-		return ofQuorum(ctx, j, "/others", nil, func(p *page, others *api.Others) {
+		return printResource(ctx, j, "/others", nil, func(p *page, others *api.Others) {
 			t := newTable("APPLICATION", "ZNODE", "LEADER", "MEMBERS", "PROBLEM")
 			for _, o := range others.Rows {
 				leader := o.Leader

@@ -73,7 +73,7 @@ func completeFlags(cmd *cobra.Command) {
 
 // complete returns the names that find gets from the API within completionTimeout.
 func (e environment) complete(ctx context.Context, o *options, find func(context.Context, *job) ([]string, error)) ([]string, cobra.ShellCompDirective) {
-	o.timeout, o.queues = min(o.timeout, completionTimeout), false
+	o.timeout, o.needsQueues = min(o.timeout, completionTimeout), false
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	if err := o.resolve(e); err != nil {
@@ -105,17 +105,18 @@ func (e environment) completeClusters(o *options) cobra.CompletionFunc {
 // completeTables completes the tables whose states the quorum knows, so it puts no load on HBase. HBase 3 keeps no
 // table states in the quorum.
 func (e environment) completeTables(o *options) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		return e.complete(cmd.Context(), o, func(ctx context.Context, j *job) (names []string, err error) {
-			cluster, err := j.one(ctx)
+			cluster, err := j.selectedCluster(ctx)
 			if err != nil {
 				return nil, err
 			}
 			var list api.Tables
-			err = ask(ctx, j, below(cluster, "/tables"), url.Values{"prefix": {begun}, "limit": {"100"}}, &list)
+			query := url.Values{"prefix": {prefix}, "limit": {"100"}}
+			err = getJSON(ctx, j, clusterPath(cluster, "/tables"), query, &list)
 			for _, t := range list.Rows {
 				names = append(names, t.Name)
 			}
@@ -130,12 +131,12 @@ func (e environment) completeServers(o *options) cobra.CompletionFunc {
 		if len(o.etcd.Endpoints) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		asking := &options{}
-		asking.registerAPI(pflag.NewFlagSet("", pflag.ContinueOnError))
-		asking.zk, asking.credentials, asking.cluster = o.zk, o.credentials, o.cluster
-		return e.complete(cmd.Context(), asking, func(ctx context.Context, j *job) (names []string, err error) {
+		apiOptions := &options{}
+		apiOptions.registerAPI(pflag.NewFlagSet("", pflag.ContinueOnError))
+		apiOptions.zk, apiOptions.credentials, apiOptions.cluster = o.zk, o.credentials, o.cluster
+		return e.complete(cmd.Context(), apiOptions, func(ctx context.Context, j *job) (names []string, err error) {
 			var list api.List[hbasemodel.RegionServer]
-			err = ask(ctx, j, below(j.cluster, "/regionservers"), nil, &list)
+			err = getJSON(ctx, j, clusterPath(j.cluster, "/regionservers"), nil, &list)
 			for _, s := range list.Rows {
 				if !slices.Contains(already, s.Name) {
 					names = append(names, s.Name)

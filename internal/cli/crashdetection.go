@@ -19,6 +19,9 @@ import (
 	"github.com/hquorum/hquorum/internal/server"
 )
 
+// This file has the commands that control crash detection on a running server: crash-detection shows it and resumes it
+// after a pause, and expire ends the sessions of a machine that is known to be off.
+
 func crashDetectionCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "crash-detection",
@@ -31,13 +34,13 @@ directory.`,
   hquorum crash-detection resume`,
 	}
 	cmd.AddCommand(
-		memberTask("status", "Show whether crash detection is on",
+		serverRequestCommand("status", "Show whether crash detection is on",
 			`Shows whether crash detection is on, and for which clusters it is paused.
 
 Exit code: 0 it is not paused; 1 it is paused for a cluster, or the check failed.`,
 			`  hquorum crash-detection status
   hquorum crash-detection status -o json | jq -r '.paused[].cluster'`, cobra.NoArgs, showDetection),
-		memberTask("resume [CLUSTER]", "Turn crash detection on again",
+		serverRequestCommand("resume [CLUSTER]", "Turn crash detection on again",
 			`Turns crash detection on again for a cluster, or for all. First remove what made a live server
 look crashed: a proxy that carries all its connections, or a firewall that resets them.`,
 			`  hquorum crash-detection resume
@@ -71,8 +74,8 @@ func resumeDetection(ctx context.Context, m *backend.Manager, args []string) (an
 	if len(args) > 0 {
 		cluster = znodepaths.Parent(args[0])
 	}
-	settled, err := server.ResumeCrashDetection(ctx, m, cluster, operator())
-	clusters := pausedClusters(settled)
+	mistakes, err := server.ResumeCrashDetection(ctx, m, cluster, operator())
+	clusters := pausedClusters(mistakes)
 	if err == nil && len(clusters) == 0 && cluster != "" {
 		err = fmt.Errorf("crash detection is not paused for %s: see hquorum crash-detection status", cluster)
 	}
@@ -119,7 +122,7 @@ Exit code: 0 the sessions have ended; 1 they have not.`
 	const example = `  hquorum expire rs7.example.org
   hquorum expire 10.0.0.17 --data-dir /var/lib/hquorum -o json`
 	const short = "End the sessions of a machine that is off"
-	return memberTask("expire HOST", short, long, example, cobra.ExactArgs(1), expire)
+	return serverRequestCommand("expire HOST", short, long, example, cobra.ExactArgs(1), expire)
 }
 
 func expire(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {

@@ -24,7 +24,7 @@ func dashboardCommand() *cobra.Command {
 	var parents, hosts, networks, silenced []string
 	var address string
 	var protected bool
-	var by Credentials
+	var credentials Credentials
 	var hbase HBaseCredentials
 	var files Files
 	cmd := &cobra.Command{
@@ -72,7 +72,7 @@ proxy with a login, add --admin-show-protected.`,
 			if parent != "" {
 				parents = append(parents, parent)
 			}
-			if err := by.Load(input.LookupEnv); err != nil {
+			if err := credentials.Load(input.LookupEnv); err != nil {
 				return err
 			}
 			if err := hbase.Load(input.LookupEnv); err != nil {
@@ -82,8 +82,8 @@ proxy with a login, add --admin-show-protected.`,
 			if err != nil {
 				return err
 			}
-			by.Warn(cmd.ErrOrStderr())
-			source, err := zkSource(servers, parents, &by)
+			credentials.Warn(cmd.ErrOrStderr())
+			source, err := zkSource(servers, parents, &credentials)
 			if err != nil {
 				return err
 			}
@@ -105,7 +105,7 @@ proxy with a login, add --admin-show-protected.`,
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	key.Register(flags)
-	by.Register(flags)
+	credentials.Register(flags)
 	hbase.Register(flags)
 	flags.StringSliceVar(&networks, "hbase-networks", nil, "networks such as 10.2.0.0/16 in which HBase's servers may be "+
 		"called although ZooKeeper does not show that they connect from there")

@@ -22,20 +22,24 @@ import (
 	"github.com/hquorum/hquorum/internal/server/local"
 )
 
+// This file finds the data directory for a command that was not given one: that of the server running on this machine,
+// or else of the installed systemd service, or else serve's default. It also gives files that root creates to the
+// service's user.
+
 // dataDirHelp is the help for --data-dir in all commands that start no server.
 const dataDirHelp = "data directory of a server (default: that of the running server, or else of the installed " +
 	"service, or else " + config.DefaultDataDir + ")"
 
-// home is the data directory that a command uses if nothing names one.
-type home struct {
+// defaultDir is the data directory that a command uses if no flag or variable names one.
+type defaultDir struct {
 	dir     string
-	whose   string
-	running bool
+	origin  string            // whose directory it is, for messages
+	running bool              // a server runs in it
 	storage map[string]string // see config.Service; nil unless the directory is the service's
 }
 
-// home returns the directory of the running server, or else of the service, or else serve's default.
-func (m machine) home(service config.Service) (home, error) {
+// findDefaultDir returns the directory of the running server, or else of the service, or else serve's default.
+func (m machine) findDefaultDir(service config.Service) (defaultDir, error) {
 	storage, unknown := service.Storage()
 	serviceDir := storage["data-dir"]
 	dirs := m.runningDirs(serviceDir)
@@ -44,25 +48,26 @@ func (m machine) home(service config.Service) (home, error) {
 		if !sameDir(dirs[0], serviceDir) {
 			storage = nil
 		}
-		return home{dirs[0], "the running server's", true, storage}, nil
+		return defaultDir{dirs[0], "the running server's", true, storage}, nil
 	case unknown != nil:
-		return home{}, fmt.Errorf("cannot tell where the installed service keeps its data: %w", unknown)
+		return defaultDir{}, fmt.Errorf("cannot tell where the installed service keeps its data: %w", unknown)
 	case storage != nil:
-		return home{serviceDir, "the installed service's", false, storage}, nil
+		return defaultDir{serviceDir, "the installed service's", false, storage}, nil
 	case slices.Contains(dirs, ""):
-		return home{}, fmt.Errorf("a server on this machine has not answered for %v", nearbyTimeout)
+		return defaultDir{}, fmt.Errorf("a server on this machine has not answered for %v", localTimeout)
 	case len(dirs) > 1:
-		return home{}, fmt.Errorf("several servers run on this machine, in %s", strings.Join(dirs, " and "))
+		return defaultDir{}, fmt.Errorf("several servers run on this machine, in %s", strings.Join(dirs, " and "))
 	}
-	return home{dir: config.DefaultDataDir, whose: "the default of serve"}, local.CheckFile(config.DefaultDataDir)
+	fallback := defaultDir{dir: config.DefaultDataDir, origin: "the default of serve"}
+	return fallback, local.CheckFile(fallback.dir)
 }
 
-// runningDirs returns the data directories of the servers on this machine that a command most likely means. That of a
-// server which does not answer is "".
+// runningDirs returns the data directories of the servers on this machine that the user most likely means. A server
+// that does not respond yields "".
 func (m machine) runningDirs(serviceDir string) (dirs []string) {
 	var all []localServer
-	for _, s := range slices.Concat(m.servers(), m.waiters()) {
-		ctx, cancel := context.WithTimeout(context.Background(), nearbyTimeout)
+	for _, s := range slices.Concat(m.servers(), m.waitingServers()) {
+		ctx, cancel := context.WithTimeout(context.Background(), localTimeout)
 		if about, err := s.About(ctx); err == nil || ctx.Err() != nil {
 			all = append(all, localServer{s, about})
 		}
@@ -70,8 +75,8 @@ func (m machine) runningDirs(serviceDir string) (dirs []string) {
 	}
 	for _, unlikely := range []func(localServer) bool{
 		func(s localServer) bool { return !sameDir(s.DataDir, serviceDir) },
-		func(s localServer) bool { return !slices.ContainsFunc(resolve(m.usual), s.Server.Serves) },
-		func(s localServer) bool { return !m.hasUsualPort(s.Server) },
+		func(s localServer) bool { return !slices.ContainsFunc(resolve(m.defaultAddress), s.Server.Serves) },
+		func(s localServer) bool { return !m.hasDefaultPort(s.Server) },
 		func(s localServer) bool { return !sameDir(s.DataDir, config.DefaultDataDir) },
 	} {
 		if likely := slices.DeleteFunc(slices.Clone(all), unlikely); len(likely) > 0 {
@@ -91,29 +96,29 @@ func sameDir(a, b string) bool {
 	return a != "" && filepath.Clean(a) == b || err == nil && failed == nil && os.SameFile(one, other)
 }
 
-// findHome returns the home on this machine, with advice in its error.
-func findHome() (home, error) {
-	h, err := thisMachine.home(installed)
+// localDefaultDir returns the default data directory on this machine. Its error includes advice.
+func localDefaultDir() (defaultDir, error) {
+	h, err := thisMachine.findDefaultDir(installedService)
 	if err != nil {
 		return h, fmt.Errorf("%w; name the directory with --data-dir", err)
 	}
 	return h, nil
 }
 
-// announce tells the user where a command has chosen to work.
-func (h home) announce(cmd *cobra.Command, location string) {
-	cmd.PrintErrf("hquorum: using %s (%s)\n", location, h.whose)
+// announce prints which location the command has chosen.
+func (h defaultDir) announce(cmd *cobra.Command, location string) {
+	cmd.PrintErrf("hquorum: using %s (%s)\n", location, h.origin)
 }
 
 // registerDataDir adds the flag that dataDir reads.
 func registerDataDir(flags *pflag.FlagSet) { flags.String("data-dir", "", dataDirHelp) }
 
-// dataDir returns the directory that --data-dir or its variable names, or else the home on this machine.
+// dataDir returns the directory that --data-dir or its variable names, or else the default on this machine.
 func dataDir(cmd *cobra.Command) (string, error) {
 	variable, _ := input.LookupEnv(input.EnvName("data-dir"))
 	named := cmp.Or(cmd.Flag("data-dir").Value.String(), variable)
 	if named == "" {
-		h, err := findHome()
+		h, err := localDefaultDir()
 		if err == nil {
 			h.announce(cmd, h.dir)
 		}
@@ -126,23 +131,25 @@ func dataDir(cmd *cobra.Command) (string, error) {
 	return dir, nil
 }
 
-// installed is the service that the packages and the archive install.
-var installed = config.Service{
+// installedService is the service that the packages and the archive install.
+var installedService = config.Service{
 	File: "/etc/hquorum/hquorum.yaml", EnvFile: "/etc/hquorum/hquorum.env",
 	Dir: local.ServiceDir, User: local.ServiceUser,
 }
 
-// serviceIn returns the installed service's storage options if dir is known to be its data directory, or else nil.
-func serviceIn(dir string) map[string]string {
-	storage, _ := installed.Storage()
+// serviceStorageIn returns the installed service's storage options if dir is known to be its data directory, or else
+// nil.
+func serviceStorageIn(dir string) map[string]string {
+	storage, _ := installedService.Storage()
 	if absolute, _ := filepath.Abs(dir); !sameDir(absolute, storage["data-dir"]) {
 		return nil
 	}
 	return storage
 }
 
-// giveToService makes the service's user the owner of something that root has made, if there is such a user.
-func giveToService(chown func(uid, gid int) error) error {
+// chownToService makes the service's user the owner of a file that root has created. It does nothing unless this
+// process runs as root and that user exists.
+func chownToService(chown func(uid, gid int) error) error {
 	owner, _ := user.Lookup(local.ServiceUser)
 	if owner == nil || os.Geteuid() != 0 {
 		return nil
@@ -154,15 +161,15 @@ func giveToService(chown func(uid, gid int) error) error {
 	return chown(uid, -1)
 }
 
-// prepareServiceDir gives dir to the service's user, if it is the service's directory and would otherwise be root's.
-// What root then writes there goes to that user, too.
+// prepareServiceDir makes the service's user the owner of dir, if it is the service's directory and would otherwise
+// belong to root. Files that root writes there later are given to that user too.
 func prepareServiceDir(dir string) error {
 	info, err := os.Stat(dir)
-	if serviceIn(dir) == nil || err == nil && info.Sys().(*syscall.Stat_t).Uid != 0 {
+	if serviceStorageIn(dir) == nil || err == nil && info.Sys().(*syscall.Stat_t).Uid != 0 {
 		return nil
 	}
-	return giveToService(func(uid, gid int) error {
-		above := os.MkdirAll(filepath.Dir(filepath.Clean(dir)), 0o755) // that user must be able to pass
+	return chownToService(func(uid, gid int) error {
+		above := os.MkdirAll(filepath.Dir(filepath.Clean(dir)), 0o755) // that user must be able to traverse it
 		return errors.Join(above, disk.MakeDir(dir), os.Chown(dir, uid, gid))
 	})
 }

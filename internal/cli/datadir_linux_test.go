@@ -30,42 +30,43 @@ func serviceWith(t *testing.T, yaml, variables string) config.Service {
 	return s
 }
 
-func wantHome(t *testing.T, what string, m machine, s config.Service, want string) {
+func wantDefaultDir(t *testing.T, what string, m machine, s config.Service, want string) {
 	t.Helper()
-	if h, err := m.home(s); err == nil && h.dir != want || err != nil && !strings.Contains(err.Error(), want) {
+	if h, err := m.findDefaultDir(s); err == nil && h.dir != want ||
+		err != nil && !strings.Contains(err.Error(), want) {
 		t.Errorf("%s: got %s, %v; want %s", what, h.dir, err, want)
 	}
 }
 
-func TestHomeWithoutAServer(t *testing.T) {
+func TestDefaultDirWithoutAServer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir(config.DefaultDataDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	wantHome(t, "a trial", bare, serviceWith(t, "", ""), config.DefaultDataDir)
-	wantHome(t, "a service", bare, serviceWith(t, "data-dir: /srv/q/", "# HQUORUM_DATA_DIR=/no"), "/srv/q")
-	wantHome(t, "its variable", bare, serviceWith(t, "data-dir: /srv/q", `HQUORUM_DATA_DIR="/srv/v"`), "/srv/v")
-	wantHome(t, "a broken file", bare, serviceWith(t, "data-dir: [", ""), "cannot tell where")
+	wantDefaultDir(t, "a trial", bare, serviceWith(t, "", ""), config.DefaultDataDir)
+	wantDefaultDir(t, "a service", bare, serviceWith(t, "data-dir: /srv/q/", "# HQUORUM_DATA_DIR=/no"), "/srv/q")
+	wantDefaultDir(t, "its variable", bare, serviceWith(t, "data-dir: /srv/q", `HQUORUM_DATA_DIR="/srv/v"`), "/srv/v")
+	wantDefaultDir(t, "a broken file", bare, serviceWith(t, "data-dir: [", ""), "cannot tell where")
 	removed := serviceWith(t, "", "")
 	removed.Dir = t.TempDir()
-	wantHome(t, "only its directory", bare, removed, removed.Dir)
+	wantDefaultDir(t, "only its directory", bare, removed, removed.Dir)
 }
 
-func TestHomeOfRunningServers(t *testing.T) {
+func TestDefaultDirOfRunningServers(t *testing.T) {
 	none, stopped := serviceWith(t, "", ""), serviceWith(t, "data-dir: /srv/q", "")
 	m, addresses := localQuorums(t, "")
-	wantHome(t, "the only one", m, stopped, "/data/"+addresses[0])
-	m.servers, m.waiters = m.waiters, m.servers
-	wantHome(t, "one that waits for its port", m, stopped, "/data/"+addresses[0])
+	wantDefaultDir(t, "the only one", m, stopped, "/data/"+addresses[0])
+	m.servers, m.waitingServers = m.waitingServers, m.servers
+	wantDefaultDir(t, "one that waits for its port", m, stopped, "/data/"+addresses[0])
 
 	m, addresses = localQuorums(t, "", "")
-	wantHome(t, "two", m, none, "several servers")
-	m.usual = addresses[1]
-	wantHome(t, "the usual port", m, none, "/data/"+addresses[1])
-	wantHome(t, "the service", m, serviceWith(t, "data-dir: /data/"+addresses[0], ""), "/data/"+addresses[0])
+	wantDefaultDir(t, "two", m, none, "several servers")
+	m.defaultAddress = addresses[1]
+	wantDefaultDir(t, "the usual port", m, none, "/data/"+addresses[1])
+	wantDefaultDir(t, "the service", m, serviceWith(t, "data-dir: /data/"+addresses[0], ""), "/data/"+addresses[0])
 }
 
-func TestHomeOfAServerThatHangs(t *testing.T) {
+func TestDefaultDirOfAServerThatHangs(t *testing.T) {
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -76,10 +77,10 @@ func TestHomeOfAServerThatHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	wantHome(t, "no answer", machineWith(port.Addr().String()), serviceWith(t, "", ""), "has not answered")
+	wantDefaultDir(t, "no answer", machineWith(port.Addr().String()), serviceWith(t, "", ""), "has not answered")
 }
 
-func TestWhereTheTreeIs(t *testing.T) {
+func TestStorageOptionsFollowTheDefaultDir(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "SEEN"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -89,23 +90,23 @@ func TestWhereTheTreeIs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		home
-		how        approach
+		defaultDir
+		how        accessMode
 		args, want string
 	}{
-		{home{dir: dir, storage: ownEtcd}, byAsking, "", "etcd at e1:2379,e2:2379 under /q/<nil>"},
-		{home{dir: dir, storage: ownEtcd}, directly, "--prefix=/other/", "under /other/<nil>"},
-		{home{dir: dir, storage: ownEtcd, running: true}, directly, "", "under /q/<nil>"},
-		{home{dir: dir, storage: ownEtcd, running: true}, byAsking, "", dir + "<nil>"},
-		{home{dir: dir}, directly, "", "give its --etcd-endpoints"},
-		{home{dir: dir + "/new"}, directly, "", dir + "/new<nil>"},
+		{defaultDir{dir: dir, storage: ownEtcd}, preferServer, "", "etcd at e1:2379,e2:2379 under /q/<nil>"},
+		{defaultDir{dir: dir, storage: ownEtcd}, accessDirect, "--prefix=/other/", "under /other/<nil>"},
+		{defaultDir{dir: dir, storage: ownEtcd, running: true}, accessDirect, "", "under /q/<nil>"},
+		{defaultDir{dir: dir, storage: ownEtcd, running: true}, preferServer, "", dir + "<nil>"},
+		{defaultDir{dir: dir}, accessDirect, "", "give its --etcd-endpoints"},
+		{defaultDir{dir: dir + "/new"}, accessDirect, "", dir + "/new<nil>"},
 	} {
 		var p storageOptions
 		p.register(&cobra.Command{})
-		if err := p.own.Parse(strings.Fields(c.args)); err != nil {
+		if err := p.serveFlagSet.Parse(strings.Fields(c.args)); err != nil {
 			t.Fatal(err)
 		}
-		err := p.settle(c.home, c.how)
+		err := p.applyDefaultDir(c.defaultDir, c.how)
 		if got := fmt.Sprint(p.options.Location(), err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s; want %s", c, got, c.want)
 		}

@@ -26,11 +26,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the doctor command. It collects the findings about the quorum and about each cluster from the API, adds
+// its own check that the servers in --zk form one quorum, and derives the exit code from the worst severity.
+
 // ExitCode is an error that only sets the exit code: the command has already printed everything. For example, doctor
-// returns one if it finds problems, and elect campaign and rs register pass on the code of their child command.
+// returns one if it has findings, and elect campaign and rs register pass on the code of their child command.
 type ExitCode int
 
-// The exit codes of doctor. It exits with 0 for no problems or only notices, and with 1 for an error.
+// The exit codes of doctor. It exits with 0 for no findings or only notices, and with 1 for an error.
 const (
 	Warnings ExitCode = 2
 	Critical ExitCode = 3
@@ -54,9 +57,9 @@ Exit code: 0 no problems, or only notices; 1 the check failed; 2 warnings; 3 som
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "show consequences in full, and every server that a problem affects")
 	cmd.Flags().BoolVar(&rules, "rules", false, "list the checks, without asking a server")
-	o := &options{judges: true}
+	o := &options{givesVerdict: true}
 	check := e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
-		return examine(ctx, j, all)
+		return runDoctor(ctx, j, all)
 	}).RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !rules {
@@ -77,8 +80,8 @@ func showRules(p *page, list *api.Rules) {
 	p.print(t, "")
 }
 
-// findings is the output of doctor: the problems of all clusters.
-type findings struct {
+// doctorResult is the output of doctor: the findings of all clusters.
+type doctorResult struct {
 	State       hbasemodel.State     `json:"state"`
 	Rows        []doctor.Anomaly     `json:"rows"`
 	Pending     []doctor.Anomaly     `json:"pending"`
@@ -87,33 +90,33 @@ type findings struct {
 	EndedCut    time.Time            `json:"endedCut,omitzero"`
 	Examined    time.Time            `json:"examined,omitzero"`
 	Silenced    []doctor.Anomaly     `json:"silenced,omitempty"`
-	// Verdicts are by cluster.
+	// Verdicts is keyed by cluster.
 	Verdicts map[string]doctor.Verdict `json:"verdicts,omitempty"`
 }
 
-func examine(ctx context.Context, j *job, all bool) error {
-	own, silenced, err := j.memberProblems(ctx)
+func runDoctor(ctx context.Context, j *job, all bool) error {
+	quorumFindings, silenced, err := j.quorumFindings(ctx)
 	if err != nil {
 		return err
 	}
-	for _, a := range j.listProblems(ctx) {
+	for _, a := range j.checkZKList(ctx) {
 		if doctor.SilencedBy(j.silence, a.Rule, a.Name).Has(a.Subject) {
 			silenced = append(silenced, a)
 		} else {
-			own = slices.Insert(own, 0, a)
+			quorumFindings = slices.Insert(quorumFindings, 0, a)
 		}
 	}
-	clusters, err := j.chosen(ctx)
-	// The quorum's own problems are worth showing without an HBase, and a critical one explains why none can be read.
-	none := errors.Is(err, errNoCluster) || errors.Is(err, errNotShown)
-	if err != nil && doctor.Count(own).Critical == 0 && (len(own)+len(silenced) == 0 || !none) {
+	clusters, err := j.selectedClusters(ctx)
+	// The quorum's findings are worth showing even without an HBase, and a critical one explains why none is readable.
+	none := errors.Is(err, errNoCluster) || errors.Is(err, errNotVisible)
+	if err != nil && doctor.Count(quorumFindings).Critical == 0 && (len(quorumFindings)+len(silenced) == 0 || !none) {
 		return err
 	}
-	found := findings{Rows: append([]doctor.Anomaly{}, own...), Pending: []doctor.Anomaly{},
+	found := doctorResult{Rows: append([]doctor.Anomaly{}, quorumFindings...), Pending: []doctor.Anomaly{},
 		NotExamined: []doctor.NotExamined{}, Ended: []doctor.Ended{}}
 	found.Silenced, found.Verdicts = silenced, map[string]doctor.Verdict{}
 	for _, cluster := range clusters {
-		one, err := j.anomalies(ctx, cluster)
+		one, err := j.clusterFindings(ctx, cluster)
 		if err != nil {
 			return err
 		}
@@ -124,7 +127,7 @@ func examine(ctx context.Context, j *job, all bool) error {
 		}
 		found.Pending = append(found.Pending, one.Pending...)
 		found.Ended = append(found.Ended, slices.DeleteFunc(one.Ended, func(e doctor.Ended) bool {
-			return e.Cluster == "" && cluster != clusters[0] // each cluster repeats those of the quorum itself
+			return e.Cluster == "" && cluster != clusters[0] // each cluster repeats the quorum's findings
 		})...)
 		if one.EndedCut.After(found.EndedCut) {
 			found.EndedCut = one.EndedCut
@@ -137,15 +140,16 @@ func examine(ctx context.Context, j *job, all bool) error {
 		found.State, found.Examined = one.State, one.Examined
 	}
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
-	var blind error
+	var staleErr error
 	switch {
 	case found.State.Phase == monitor.Gone:
-		who, how := j.absence(found.State)
-		blind = fmt.Errorf("cannot check %s, because its %s has been %s: %s", j.source, who, how, found.State.Problem)
+		who, how := j.describeOutage(found.State)
+		staleErr = fmt.Errorf("cannot check %s, because its %s has been %s: %s", j.source, who, how,
+			found.State.Problem)
 	case found.State.Stale:
-		blind = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)
+		staleErr = fmt.Errorf("cannot check %s: %s", j.source, found.State.Problem)
 	}
-	err = printResult(j, &found, func(p *page, f *findings) { showAnomalies(p, f, blind != nil, all) })
+	err = printResult(j, &found, func(p *page, f *doctorResult) { showFindings(p, f, staleErr != nil, all) })
 	if err != nil {
 		return err
 	}
@@ -155,29 +159,29 @@ func examine(ctx context.Context, j *job, all bool) error {
 	case n.Warning > 0:
 		return Warnings
 	}
-	return blind
+	return staleErr
 }
 
-// anomalies returns the problems of a cluster.
-func (j *job) anomalies(ctx context.Context, cluster string) (*api.Anomalies, error) {
-	return askExamined(ctx, j, below(cluster, "/anomalies"), nil, func(found *api.Anomalies) bool {
+// clusterFindings returns the findings of a cluster.
+func (j *job) clusterFindings(ctx context.Context, cluster string) (*api.Anomalies, error) {
+	return getEvaluated(ctx, j, clusterPath(cluster, "/anomalies"), nil, func(found *api.Anomalies) bool {
 		return !found.Examined.IsZero() || found.State.Phase == monitor.Gone || found.State.Stale
 	})
 }
 
-// askExamined repeats a request until examined accepts the answer. A lookout that has just loaded the tree has not run
-// the doctor yet.
-func askExamined[T any](
-	ctx context.Context, j *job, path string, query url.Values, examined func(*T) bool,
+// getEvaluated repeats a request until evaluated accepts the response. A monitor that has just loaded the tree has not
+// evaluated the doctor's rules yet.
+func getEvaluated[T any](
+	ctx context.Context, j *job, path string, query url.Values, evaluated func(*T) bool,
 ) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, j.timeout)
 	defer cancel()
 	for {
 		found := new(T)
-		if err := ask(ctx, j, path, query, found); err != nil {
+		if err := getJSON(ctx, j, path, query, found); err != nil {
 			return nil, err
 		}
-		if examined(found) {
+		if evaluated(found) {
 			return found, nil
 		}
 		if err := timeouts.Sleep(ctx, 20*time.Millisecond); err != nil {
@@ -186,8 +190,8 @@ func askExamined[T any](
 	}
 }
 
-// showProblem prints a finding with its advice, and its consequences under it.
-func showProblem(p *page, a report.Problem, all bool) {
+// showFinding prints a finding with its advice, and its consequences under it.
+func showFinding(p *page, a report.Problem, all bool) {
 	s, where := severity(a.Severity), cmp.Or(a.Cluster, "the quorum")
 	if !a.Since.IsZero() {
 		where += ", for " + p.lasted(a.Since)
@@ -212,7 +216,8 @@ func showProblem(p *page, a report.Problem, all bool) {
 	p.line("")
 }
 
-// showBriefly lists findings that do not count under a heading, if there are any.
+// showBriefly lists findings that do not affect the verdict, such as silenced ones. It prints the heading only if there
+// are any.
 func showBriefly(p *page, heading string, found []doctor.Anomaly, all bool) {
 	if len(found) > 0 {
 		p.heading(heading)
@@ -223,12 +228,12 @@ func showBriefly(p *page, heading string, found []doctor.Anomaly, all bool) {
 	}
 }
 
-// showAnomalies prints the findings. blind means that they may be out of date.
-func showAnomalies(p *page, found *findings, blind, all bool) {
+// showFindings prints the findings. stale means that they may be out of date.
+func showFindings(p *page, found *doctorResult, stale, all bool) {
 	for _, a := range report.Problems(found.Rows) {
-		showProblem(p, a, all)
+		showFinding(p, a, all)
 	}
-	if len(found.Rows) == 0 && !blind {
+	if len(found.Rows) == 0 && !stale {
 		text := "No problems found."
 		if n := doctor.Blind(found.NotExamined); n > 0 {
 			text += " " + textfmt.Count(n, "check was", "checks were") + " skipped."
@@ -236,27 +241,27 @@ func showAnomalies(p *page, found *findings, blind, all bool) {
 		p.line("%s", p.paint(cell{text, green}))
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
-		if v := found.Verdicts[cluster]; v.State == monitor.Unchecked && !blind {
+		if v := found.Verdicts[cluster]; v.State == monitor.Unchecked && !stale {
 			p.paragraph("", cell{text: "The regions of " + cluster + " are not fully checked: " + v.Unchecked + "."})
 		}
 	}
-	showUnmatched(p, found.Rows)
+	showUnmatchedSilences(p, found.Rows)
 	showBriefly(p, "Silenced", found.Silenced, all)
-	showEnded(p, slices.DeleteFunc(found.Ended, func(e doctor.Ended) bool { return e.Cause != "" && !all }))
+	showResolved(p, slices.DeleteFunc(found.Ended, func(e doctor.Ended) bool { return e.Cause != "" && !all }))
 	if !found.EndedCut.IsZero() {
 		p.note("Only the latest %d resolved problems of a cluster are kept.", monitor.MaxEnded)
 	}
 	showBriefly(p, "Not a problem yet", found.Pending, all)
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
-		showLeftAlone(p, cluster, found.Verdicts[cluster].LeftAlone)
+		showSkippedTables(p, cluster, found.Verdicts[cluster].LeftAlone)
 	}
 	for _, g := range doctor.Gaps(found.NotExamined) {
 		p.note("Skipped %s: %s", g, g.Reason)
 	}
 }
 
-// showLeftAlone names the tables of a cluster that the checks do not read. reasons are by table.
-func showLeftAlone(p *page, cluster string, reasons map[string]string) {
+// showSkippedTables lists the tables of a cluster that the checks do not read. reasons is keyed by table.
+func showSkippedTables(p *page, cluster string, reasons map[string]string) {
 	if len(reasons) == 0 {
 		return
 	}
@@ -270,8 +275,8 @@ func showLeftAlone(p *page, cluster string, reasons map[string]string) {
 	}
 }
 
-// showUnmatched names each entry of the silence whose rule fires although the entry matches nothing.
-func showUnmatched(p *page, found []doctor.Anomaly) {
+// showUnmatchedSilences warns about each entry of --silence whose rule fires, but whose subject matches nothing.
+func showUnmatchedSilences(p *page, found []doctor.Anomaly) {
 	named := map[string]bool{}
 	for _, a := range found {
 		for _, entry := range a.Unmatched {
@@ -285,10 +290,10 @@ func showUnmatched(p *page, found []doctor.Anomaly) {
 	}
 }
 
-// maxInstances is how many subjects of a problem are shown without --all.
+// maxInstances is how many subjects of a finding are shown without --all.
 const maxInstances = 3
 
-// showInstances lists the subjects of a problem except the first, which its message names.
+// showInstances lists the subjects of a finding except the first, which its message names.
 func showInstances(p *page, instances []doctor.Instance, all bool) {
 	for i := 1; i < len(instances); i++ {
 		if i == maxInstances && !all {
@@ -299,8 +304,8 @@ func showInstances(p *page, instances []doctor.Instance, all bool) {
 	}
 }
 
-// showEnded lists the problems that were resolved in the last 24 hours, the latest first.
-func showEnded(p *page, all []doctor.Ended) {
+// showResolved lists the findings that were resolved in the last 24 hours, the latest first.
+func showResolved(p *page, all []doctor.Ended) {
 	if len(all) == 0 {
 		return
 	}
@@ -332,30 +337,31 @@ func (p *page) wrapped(label, text string) { p.paragraph("    "+label, cell{text
 // groupingTimeout is how long the doctor waits for a session with each server of --zk.
 const groupingTimeout = 2 * time.Second
 
-// listProblems returns the problems of the list in --zk. It leaves out the servers that do not serve.
-func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
+// checkZKList returns findings if the servers in --zk belong to different quorums. It ignores servers that do not
+// serve.
+func (j *job) checkZKList(ctx context.Context) []doctor.Anomaly {
 	if len(j.zk) < 2 {
 		return nil
 	}
-	patience := min(j.timeout, groupingTimeout)
+	timeout := min(j.timeout, groupingTimeout)
 	sessions := make([]*zkclient.Session, len(j.zk))
 	var connecting sync.WaitGroup
 	for i := range j.zk {
 		connecting.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, patience)
+			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
-			sessions[i], _ = zkclient.Connect(ctx, j.credentials.ClientOptions(j.zk[i:i+1], patience))
+			sessions[i], _ = zkclient.Connect(ctx, j.credentials.ClientOptions(j.zk[i:i+1], timeout))
 		})
 	}
 	connecting.Wait()
 	var groups [][]string
-	var firsts []*zkclient.Session // of each group
+	var firsts []*zkclient.Session // the first session of each group
 	for i, s := range sessions {
 		if s == nil {
 			continue
 		}
 		defer s.Close()
-		at := slices.IndexFunc(firsts, func(first *zkclient.Session) bool { return !apart(ctx, first, s) })
+		at := slices.IndexFunc(firsts, func(first *zkclient.Session) bool { return !inDifferentQuorums(ctx, first, s) })
 		if at < 0 {
 			at, groups, firsts = len(groups), append(groups, nil), append(firsts, s)
 		}
@@ -364,10 +370,11 @@ func (j *job) listProblems(ctx context.Context) []doctor.Anomaly {
 	return doctor.EvaluateMembers(&membership.Membership{Apart: groups}, time.Now())
 }
 
-// apart reports whether two sessions are known to be with different quorums. After a sync, no server of a quorum is
-// behind what another one has shown. That holds for ZooKeeper too, and it tells a quorum from its clone.
-func apart(ctx context.Context, a, b *zkclient.Session) bool {
-	const turns = 7 // of two quorums, the same one falls behind in every other turn
+// inDifferentQuorums reports whether two sessions are known to be connected to different quorums. It syncs them in turn
+// and compares their zxids: after a sync, a server is never behind a zxid that another server of its quorum has
+// returned. That holds for ZooKeeper too, and it even distinguishes a quorum from its clone.
+func inDifferentQuorums(ctx context.Context, a, b *zkclient.Session) bool {
+	const turns = 7 // with two quorums, the one with the lower zxid is behind in every other turn
 	behind, last := 0, znode.Zxid(0)
 	for turn := range turns {
 		s := [2]*zkclient.Session{a, b}[turn%2]
@@ -382,5 +389,5 @@ func apart(ctx context.Context, a, b *zkclient.Session) bool {
 		}
 		last = s.LastZxid()
 	}
-	return behind > 1 // once may be a ZooKeeper's change of leader
+	return behind > 1 // a ZooKeeper's change of leader can cause a single one
 }

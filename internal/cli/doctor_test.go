@@ -41,8 +41,8 @@ var (
 	}
 )
 
-// canned answers as a /v1 whose doctor has found these would.
-func canned(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string {
+// cannedAPI starts an HTTP API that returns the given state and findings, and returns its URL.
+func cannedAPI(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string {
 	t.Helper()
 	answers := map[string]any{
 		"/v1/clusters":                 api.Clusters{State: state, Rows: []*hbasemodel.Cluster{{Parent: "/hbase"}}},
@@ -65,7 +65,7 @@ func canned(t *testing.T, state hbasemodel.State, found doctor.Anomalies) string
 	return server.URL
 }
 
-func TestDoctor(t *testing.T) {
+func TestDoctorPrintsFindingsAndExitsBySeverity(t *testing.T) {
 	watching := hbasemodel.State{Phase: monitor.Watching, Since: noon.Add(-time.Hour)}
 	for _, c := range []struct {
 		name  string
@@ -77,7 +77,7 @@ func TestDoctor(t *testing.T) {
 		{"doctor-warning", []doctor.Anomaly{warning, hint}, Warnings},
 		{"doctor-critical", []doctor.Anomaly{critical, warning, hint}, Critical},
 	} {
-		url := canned(t, watching, doctor.Anomalies{
+		url := cannedAPI(t, watching, doctor.Anomalies{
 			Cluster: "/hbase", Rows: c.found, Examined: noon,
 			Pending: []doctor.Anomaly{{Rule: "T4", Message: "Table orders has been DISABLING for 48 s."}},
 			Ended:   []doctor.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
@@ -101,21 +101,20 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
-// TestDoctorOfWhatIsAway: that nothing was wrong is no good news then.
-func TestDoctorOfWhatIsAway(t *testing.T) {
+// TestDoctorFailsWhileTheQuorumIsUnreachable checks that stale findings never lead to the exit code 0.
+func TestDoctorFailsWhileTheQuorumIsUnreachable(t *testing.T) {
 	gone := hbasemodel.State{Phase: monitor.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
-	url := canned(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{hint}})
+	url := cannedAPI(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{hint}})
 	if _, _, err := run(t, nil, "doctor", "--admin", url); err == nil || errors.As(err, new(ExitCode)) || !strings.Contains(err.Error(), "no server answers") {
 		t.Errorf("got %v", err)
 	}
-	url = canned(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{critical}})
+	url = cannedAPI(t, gone, doctor.Anomalies{Cluster: "/hbase", Rows: []doctor.Anomaly{critical}})
 	if _, _, err := run(t, nil, "doctor", "--admin", url); !errors.Is(err, Critical) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestNothingSeenYet: that there is no cluster is not known then.
-func TestNothingSeenYet(t *testing.T) {
+func TestUnreadQuorumIsNotReportedAsEmpty(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, `{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z",`+
@@ -127,8 +126,7 @@ func TestNothingSeenYet(t *testing.T) {
 	}
 }
 
-// TestJustStarted: a command waits while the server still reads its quorum.
-func TestJustStarted(t *testing.T) {
+func TestCommandWaitsWhileTheServerLoadsTheTree(t *testing.T) {
 	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -159,7 +157,7 @@ func TestDoctorListsInstances(t *testing.T) {
 	for i := range 250 {
 		many.Instances = append(many.Instances, doctor.Instance{Message: fmt.Sprintf("Server %d.", i)})
 	}
-	url := canned(t, hbasemodel.State{Phase: monitor.Watching},
+	url := cannedAPI(t, hbasemodel.State{Phase: monitor.Watching},
 		doctor.Anomalies{Rows: []doctor.Anomaly{many}, Examined: noon})
 	for all, want := range map[string]string{
 		"--all=false": "and: Server 2.\n    and: 247 more; --all lists them.\n    why:",
@@ -172,11 +170,11 @@ func TestDoctorListsInstances(t *testing.T) {
 }
 
 func TestStatusShowsUrgentProblems(t *testing.T) {
-	all := slices.Repeat([]doctor.Anomaly{{Rule: "M2", Message: "worse"}}, maxProblems)
+	all := slices.Repeat([]doctor.Anomaly{{Rule: "M2", Message: "worse"}}, maxFindings)
 	all = append(all, doctor.Anomaly{Rule: "P1", Message: "calm"},
 		doctor.Anomaly{Rule: "R6", Message: "silent", Urgent: true})
 	var out strings.Builder
-	showTroubles(&page{w: &out}, &api.ClusterStatus{Anomalies: all})
+	showFindingsSummary(&page{w: &out}, &api.ClusterStatus{Anomalies: all})
 	if got := out.String(); !strings.Contains(got, "silent") || strings.Contains(got, "calm") {
 		t.Errorf("got %q; want the urgent problem after the worst, and not the calm one", got)
 	}
@@ -199,7 +197,7 @@ func TestAbortReasonStaysText(t *testing.T) {
 
 func TestFailedDoctorIsNoGoodNews(t *testing.T) {
 	failed := hbasemodel.State{Phase: monitor.Watching, Problem: "the doctor hangs", Stale: true}
-	url := canned(t, failed, doctor.Anomalies{})
+	url := cannedAPI(t, failed, doctor.Anomalies{})
 	out, _, err := run(t, nil, "doctor", "--admin", url)
 	if err == nil || !strings.Contains(err.Error(), "the doctor hangs") || strings.Contains(out, "No problems") {
 		t.Errorf("got %q, %v; want an error that names the failure", out, err)

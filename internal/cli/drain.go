@@ -32,7 +32,7 @@ The list is the znodes below draining.`,
 	}
 	cmd.AddCommand(
 		e.sessionCommand(list, &options{}, func(ctx context.Context, j *job, _ []string) error {
-			return onDrainList(ctx, j, liveness.Draining.List, func(p *page, d *drained) {
+			return withDrainList(ctx, j, liveness.Draining.List, func(p *page, d *drainResult) {
 				t := newTable("SERVER")
 				for _, s := range d.Rows {
 					t.row(s)
@@ -57,7 +57,10 @@ The list is the znodes below draining.`,
 }
 
 // changeDrainList sets up a command that applies change to each server in its arguments, until one fails.
-func changeDrainList(e environment, cmd *cobra.Command, is string, change func(liveness.Draining, context.Context, payload.ServerName) error) *cobra.Command {
+func changeDrainList(
+	e environment, cmd *cobra.Command, outcome string,
+	change func(liveness.Draining, context.Context, payload.ServerName) error,
+) *cobra.Command {
 	o := &options{}
 	cmd.ValidArgsFunction = e.completeServers(o)
 	cmd.Args = func(_ *cobra.Command, args []string) error {
@@ -75,7 +78,7 @@ func changeDrainList(e environment, cmd *cobra.Command, is string, change func(l
 			}
 			servers = append(servers, s)
 		}
-		return onDrainList(ctx, j, func(d liveness.Draining, ctx context.Context) ([]payload.ServerName, error) {
+		return withDrainList(ctx, j, func(d liveness.Draining, ctx context.Context) ([]payload.ServerName, error) {
 			for _, s := range servers {
 				if err := change(d, ctx, s); errors.Is(err, liveness.ErrNotRegistered) {
 					return nil, fmt.Errorf("no region server %s is running below %s", s, j.cluster)
@@ -84,22 +87,25 @@ func changeDrainList(e environment, cmd *cobra.Command, is string, change func(l
 				}
 			}
 			return servers, nil
-		}, func(p *page, d *drained) {
+		}, func(p *page, d *drainResult) {
 			for _, s := range d.Rows {
-				p.line("%s %s", s, is)
+				p.line("%s %s", s, outcome)
 			}
 		})
 	})
 }
 
-// drained is the output of the drain commands: the list, or the servers that were added or removed.
-type drained struct {
+// drainResult is the output of the drain commands: the list, or the servers that were added or removed.
+type drainResult struct {
 	Time time.Time            `json:"time"`
 	Rows []payload.ServerName `json:"rows"`
 }
 
-// onDrainList calls do with the list of draining servers, and prints the servers that it returns.
-func onDrainList(ctx context.Context, j *job, do func(liveness.Draining, context.Context) ([]payload.ServerName, error), show func(*page, *drained)) error {
+// withDrainList calls do with the list of draining servers, and prints the servers that it returns.
+func withDrainList(
+	ctx context.Context, j *job, do func(liveness.Draining, context.Context) ([]payload.ServerName, error),
+	show func(*page, *drainResult),
+) error {
 	return j.inSession(ctx, func(ctx context.Context, c *quorum.Session) error {
 		// Sync, so that the list is at least as new as the start of the command.
 		if err := c.Sync(ctx, j.cluster); err != nil {
@@ -109,6 +115,6 @@ func onDrainList(ctx context.Context, j *job, do func(liveness.Draining, context
 		if err != nil {
 			return j.explainDenied("the list of draining servers", err)
 		}
-		return printResult(j, &drained{j.env.now(), servers}, show)
+		return printResult(j, &drainResult{j.env.now(), servers}, show)
 	})
 }

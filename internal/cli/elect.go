@@ -21,12 +21,15 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the commands elect status and elect campaign. A campaign waits to become the active master, runs the
+// child command for the length of its term, and then resigns. elect resign is in resign.go.
+
 // Vacant is the exit code of elect status if there is no active master.
 const Vacant ExitCode = 2
 
 func electCommand(e environment) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "elect", Short: "Become the active master, or see which server is", GroupID: participating,
+		Use: "elect", Short: "Become the active master, or see which server is", GroupID: groupParticipate,
 		Long: `Shows the active master, becomes it, or removes the znode of your own dead process. The active
 master is the process that owns the znode <parent>/master. Give a job a parent znode of its own
 with --cluster.`,
@@ -57,7 +60,7 @@ Exit code: 0 there is an active master; 2 there is none; 1 an error.`,
 		if err != nil {
 			return err
 		}
-		m, err := printAnswer(j, body, showCandidates)
+		m, err := printResponse(j, body, showCandidates)
 		if err != nil {
 			return err
 		}
@@ -68,10 +71,10 @@ Exit code: 0 there is an active master; 2 there is none; 1 an error.`,
 	})
 }
 
-// masters returns the API's answer about the masters. A cluster of Go programs exists only while it has candidates, so
-// a missing cluster counts as one without masters.
+// masters returns the API's response about the masters. A cluster of Go programs exists only while it has candidates,
+// so a missing cluster counts as one without masters.
 func (j *job) masters(ctx context.Context) ([]byte, error) {
-	body, err := j.getOfCluster(ctx, "/master", nil)
+	body, err := j.getClusterResource(ctx, "/master", nil)
 	if errors.Is(err, errNoCluster) {
 		return json.Marshal(api.Masters{State: hbasemodel.State{Phase: monitor.Watching, Since: j.now},
 			Backups: []*hbasemodel.Master{}})
@@ -82,14 +85,18 @@ func (j *job) masters(ctx context.Context) ([]byte, error) {
 func showCandidates(p *page, m *api.Masters) {
 	t := newTable("", "SERVER", "FOR", "EPOCH", "SESSION", "PROBLEM")
 	if a := m.Active; a != nil {
-		t.row(cell{"active", green}, cmp.Or(a.Server.String(), a.Origin.Path), p.lasted(a.Since), zxid(a.Epoch), a.Session, broken(a.Origin))
+		t.row(cell{"active", green}, cmp.Or(a.Server.String(), a.Origin.Path), p.lasted(a.Since), zxid(a.Epoch),
+			a.Session, problemCell(a.Origin))
 	} else {
 		t.row(cell{"active", red}, cell{"none", red})
 	}
-	waiting := slices.SortedFunc(slices.Values(m.Backups), func(a, b *hbasemodel.Master) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	waiting := slices.SortedFunc(slices.Values(m.Backups), func(a, b *hbasemodel.Master) int {
+		return cmp.Compare(a.Epoch, b.Epoch)
+	})
 	for _, b := range waiting {
 		if !b.AlsoActive {
-			t.row("waiting", cmp.Or(b.Server.String(), b.Origin.Path), p.lasted(b.Since), "", b.Session, broken(b.Origin))
+			t.row("waiting", cmp.Or(b.Server.String(), b.Origin.Path), p.lasted(b.Since), "", b.Session,
+				problemCell(b.Origin))
 		}
 	}
 	p.print(t, "")
@@ -101,8 +108,8 @@ func showCandidates(p *page, m *api.Masters) {
 	}
 }
 
-// campaign holds the flags of elect campaign.
-type campaign struct {
+// campaignFlags holds the flags of elect campaign.
+type campaignFlags struct {
 	server     serverFlag
 	infoPort   int32
 	stopWithin time.Duration
@@ -110,9 +117,10 @@ type campaign struct {
 }
 
 func campaignCommand(e environment) *cobra.Command {
-	var c campaign
+	var c campaignFlags
 	cmd := &cobra.Command{
-		Use: "campaign --server host,port[,startcode] [flags] [-- COMMAND ARG...]", Short: "Become the active master, and run a command while you are",
+		Use:   "campaign --server host,port[,startcode] [flags] [-- COMMAND ARG...]",
+		Short: "Become the active master, and run a command while you are",
 		Long: `Makes this process a candidate for the active master, as a Java master is. It waits as a backup
 master, and prints a line when it becomes the active master and when its term ends. Without a
 COMMAND it stays the active master until you stop it.
@@ -150,26 +158,27 @@ error.`,
 		Example: `  hquorum elect campaign --cluster /my-job --server $(hostname),1 --zk zk1,zk2 -- /opt/job
   hquorum elect campaign --cluster /my-job --server $(hostname),1 --etcd-endpoints e1:2379,e2:2379
   hquorum elect campaign --cluster /my-job --server $(hostname),1 -o json | jq -r .event`,
-		Args: childCommand,
+		Args: checkChildArgs,
 	}
 	flags := cmd.Flags()
 	flags.Var(&c.server, "server", "this candidate's name: the address where others reach it (default start code: now)")
 	flags.Int32Var(&c.infoPort, "info-port", 0, "port of its web UI; 0: none")
-	flags.DurationVar(&c.stopWithin, "stop-within", 0, "how long the command may take to stop (default: a fifth of the session timeout)")
+	flags.DurationVar(&c.stopWithin, "stop-within", 0,
+		"how long the command may take to stop (default: a fifth of the session timeout)")
 	flags.BoolVar(&c.wait, "wait-for-predecessor", false,
 		"in a cluster, wait for the session of an active master with the same address to end")
-	return e.sessionCommand(cmd, &options{lasting: true}, c.run)
+	return e.sessionCommand(cmd, &options{longRunning: true}, c.run)
 }
 
 // run campaigns until one term has ended, or until ctx ends. If the session ends before the candidate is elected, run
 // opens a new one.
-func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
+func (c *campaignFlags) run(ctx context.Context, j *job, args []string) (err error) {
 	j.unblockOutput()
 	me, err := c.server.startedAt(j.env.now())
 	if err != nil {
 		return err
 	}
-	t, err := j.reach(ctx)
+	t, err := j.findTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -187,11 +196,13 @@ func (c *campaign) run(ctx context.Context, j *job, args []string) (err error) {
 }
 
 // inSession campaigns in one session. elected reports whether the candidate became the active master.
-func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.ServerName, first bool, args []string) (elected bool, err error) {
+func (c *campaignFlags) inSession(
+	ctx context.Context, j *job, t *target, me payload.ServerName, first bool, args []string,
+) (elected bool, err error) {
 	waiting, release := t.whileUsable(ctx) // a term ends by its own deadline
 	defer release()
 	defer func() {
-		if why := context.Cause(waiting); !elected && errors.Is(why, errOut) {
+		if why := context.Cause(waiting); !elected && errors.Is(why, errQuorumUnusable) {
 			err = why
 		}
 	}()
@@ -200,7 +211,7 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 		return false, err
 	}
 	defer session.Close()
-	stop, err := stopTime(c.stopWithin, session.Timeout())
+	stop, err := stopTimeout(c.stopWithin, session.Timeout())
 	if err != nil {
 		return false, err
 	}
@@ -212,10 +223,11 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 		Client: session, Parent: parent, Server: me, InfoPort: c.infoPort, Prefix: j.etcd.Prefix,
 		Margin: stop, WaitForPredecessor: c.wait,
 	}
-	if t.own != nil {
-		o.Etcd = t.own.Backend.Client
+	if t.instance != nil {
+		o.Etcd = t.instance.Backend.Client
 	} else if first {
-		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; --etcd-endpoints has both")
+		j.logf("with --zk there is neither a queue nor a fence: candidates compete, as Java masters do; " +
+			"--etcd-endpoints has both")
 	}
 	candidate, err := election.New(o)
 	if err != nil {
@@ -235,7 +247,7 @@ func (c *campaign) inSession(ctx context.Context, j *job, t *target, me payload.
 	}
 	return true, serveTerm(ctx, j, candidate, term, stop, electedEvent{
 		Event: "elected", Server: me, Epoch: term.Epoch(), Session: hbasemodel.SessionID(session.ID()),
-		Znode: string(znode.Path(j.cluster).Child("master")), Queued: t.own != nil,
+		Znode: string(znode.Path(j.cluster).Child("master")), Queued: t.instance != nil,
 	}, args)
 }
 
@@ -261,12 +273,15 @@ type lostEvent struct {
 }
 
 // serveTerm acts as the active master until the term, ctx or the child command ends.
-func serveTerm(ctx context.Context, j *job, candidate *election.Election, term *election.Term, stop time.Duration, e electedEvent, args []string) error {
+func serveTerm(
+	ctx context.Context, j *job, candidate *election.Election, term *election.Term, stop time.Duration, e electedEvent,
+	args []string,
+) error {
 	e.Time = j.env.now()
 	err := j.printEvent(e, "%s is the active master, epoch %s, session %s", e.Server, zxid(e.Epoch), e.Session)
 	var code *int
 	if err == nil {
-		code, err = j.hold(ctx, child.Lease{
+		code, err = j.holdLease(ctx, child.Lease{
 			Lost: term.Lost(), Grace: stop,
 			Left: func() time.Duration {
 				if !errors.Is(term.Reason(), election.ErrDoubt) {
@@ -274,29 +289,31 @@ func serveTerm(ctx context.Context, j *job, candidate *election.Election, term *
 				}
 				return timeLeft(term.Deadline().Add(stop), stop)
 			},
-		}, args, []string{"HQUORUM_EPOCH=" + strconv.FormatInt(e.Epoch, 10), "HQUORUM_MASTER=" + e.Server.String(), "HQUORUM_ZNODE=" + e.Znode})
+		}, args, []string{"HQUORUM_EPOCH=" + strconv.FormatInt(e.Epoch, 10), "HQUORUM_MASTER=" + e.Server.String(),
+			"HQUORUM_ZNODE=" + e.Znode})
 	}
-	var remains error
+	var resignErr error
 	if term.Reason() == nil {
 		candidate.Close() // it resigns, or leaves the znode to the end of the session
-		remains = term.Resign(context.WithoutCancel(ctx))
+		resignErr = term.Resign(context.WithoutCancel(ctx))
 	}
-	reason := reasonOf(term.Reason())
-	lost := lostEvent{Time: j.env.now(), Event: "lost", Server: e.Server, Epoch: e.Epoch, Reason: reason, Explanation: term.Reason().Error(), Code: code}
-	if reason == resigned && remains != nil {
-		lost.Explanation += ", but the znode may remain until the session ends: " + remains.Error()
+	reason := termEndReason(term.Reason())
+	lost := lostEvent{Time: j.env.now(), Event: "lost", Server: e.Server, Epoch: e.Epoch, Reason: reason,
+		Explanation: term.Reason().Error(), Code: code}
+	if reason == resigned && resignErr != nil {
+		lost.Explanation += ", but the znode may remain until the session ends: " + resignErr.Error()
 	}
 	printed := j.printEvent(lost, "%s is no longer the active master: %s", e.Server, lost.Explanation)
 	if errors.Is(term.Reason(), election.ErrHBase) {
 		return term.Reason()
 	}
-	return exitOf(cmp.Or(err, printed), reason == resigned, code)
+	return leaseExitError(cmp.Or(err, printed), reason == resigned, code)
 }
 
 const resigned = "resigned"
 
-// reasonOf names why a term ended.
-func reasonOf(err error) string {
+// termEndReason returns the value of lostEvent.Reason for the error that ended a term.
+func termEndReason(err error) string {
 	switch {
 	case errors.Is(err, election.ErrResigned):
 		return resigned

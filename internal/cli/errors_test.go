@@ -228,7 +228,9 @@ func TestWhatIsOldSaysSo(t *testing.T) {
 	state := hbasemodel.State{Phase: monitor.Gone, Since: noon.Add(-time.Minute), Problem: "no server answers"}
 	var out strings.Builder
 	j := &job{page: page{w: &out, now: noon, zone: time.UTC}, apiClient: &apiClient{}, options: &options{output: asTable}}
-	if _, err := printAnswer(j, []byte(`{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z","problem":"no server answers"},"rows":[]}`), showTree); err != nil {
+	if _, err := printResponse(j,
+		[]byte(`{"state":{"phase":"gone","since":"2026-03-01T11:59:00Z","problem":"no server answers"},"rows":[]}`),
+		showTree); err != nil {
 		t.Fatal(err)
 	}
 	if want := "The quorum has been unreachable for 60 s (" + state.Problem + "). This is the last known state.\n"; !strings.HasPrefix(out.String(), want) {

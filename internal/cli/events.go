@@ -21,6 +21,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
+// This file has the events command, which lists the events that a server has kept, or polls for new ones with --follow.
+
 func eventsCommand(e environment) *cobra.Command {
 	var follow bool
 	var after uint64
@@ -40,9 +42,11 @@ when the server is back. -o json prints one event per line.`,
 	}
 	flags := cmd.Flags()
 	flags.BoolVarP(&follow, "follow", "f", false, "show new events as they happen")
-	flags.Uint64Var(&after, "after", 0, "show the events after the one with this id; 0: all that are kept (default: the latest)")
+	flags.Uint64Var(&after, "after", 0,
+		"show the events after the one with this id; 0: all that are kept (default: the latest)")
 	flags.IntVar(&limit, "limit", 100, "maximum number of events to show, without --follow")
-	return e.apiCommand(cmd, &options{earliest: "all that are kept"}, func(ctx context.Context, j *job, _ []string) error {
+	o := &options{sinceDefault: "all that are kept"}
+	return e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		if follow && j.files.Given() {
 			return errors.New("--follow waits for new events, and --zk-data shows past ones: leave out one of them")
 		}
@@ -51,25 +55,25 @@ when the server is back. -o json prints one event per line.`,
 		}
 		path := "/events"
 		if j.cluster != "" {
-			cluster, err := j.one(ctx)
+			cluster, err := j.selectedCluster(ctx)
 			if err != nil {
 				return err
 			}
-			path = below(cluster, path)
+			path = clusterPath(cluster, path)
 		}
 		afterID := ""
 		if j.flags.Changed("after") {
 			afterID = strconv.FormatUint(after, 10)
 		}
 		if !follow {
-			return j.list(ctx, path, afterID, limit)
+			return j.listEvents(ctx, path, afterID, limit)
 		}
 		return j.followEvents(ctx, path, afterID)
 	})
 }
 
-// list prints the events that the server has kept.
-func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
+// listEvents prints the events that the server has kept.
+func (j *job) listEvents(ctx context.Context, path, afterID string, limit int) error {
 	query := url.Values{"limit": {strconv.Itoa(limit)}}
 	if afterID != "" {
 		query.Set("after", afterID)
@@ -81,12 +85,12 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 	if err != nil {
 		return err
 	}
-	events, err := decode[heldEvents](j.apiClient, body)
+	events, err := decode[eventList](j.apiClient, body)
 	if err != nil {
 		return err
 	}
 	if j.output == asTable {
-		if err := j.warn(body); err != nil {
+		if err := j.warnIfStale(body); err != nil {
 			return err
 		}
 		if events.Missed && afterID != "" {
@@ -107,7 +111,7 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 		}
 	}
 	for _, raw := range events.Rows {
-		if err := j.event(raw); err != nil {
+		if err := j.printClusterEvent(raw); err != nil {
 			return err
 		}
 	}
@@ -117,8 +121,8 @@ func (j *job) list(ctx context.Context, path, afterID string, limit int) error {
 	return j.page.err
 }
 
-// event prints one event.
-func (j *job) event(raw []byte) error {
+// printClusterEvent prints one event.
+func (j *job) printClusterEvent(raw []byte) error {
 	if j.output != asTable {
 		return j.output.line(j.w, raw)
 	}
@@ -126,18 +130,19 @@ func (j *job) event(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	text, look := describe(e)
+	text, look := describeEvent(e)
 	when := j.clock(e.Time)
 	if e.Late {
 		// The event was found by comparing two states, so it may have happened earlier.
 		when = "≤ " + when
 	}
-	j.line("%s  %s  %s  %s", j.paint(cell{fmt.Sprintf("%25s", when), faint}), j.paint(cell{fmt.Sprintf("%-23s", e.Kind), look}), Clean(e.Cluster), Clean(text))
+	j.line("%s  %s  %s  %s", j.paint(cell{fmt.Sprintf("%25s", when), faint}),
+		j.paint(cell{fmt.Sprintf("%-23s", e.Kind), look}), Clean(e.Cluster), Clean(text))
 	return j.page.err
 }
 
-// describe returns the text and the colour of an event.
-func describe(e *hbasemodel.Event) (text string, look hue) {
+// describeEvent returns the text and the colour of an event.
+func describeEvent(e *hbasemodel.Event) (text string, look hue) {
 	h := incident.Describe(*e)
 	parts := []string{h.Who(), h.Change, h.Why()}
 	if h.Replaces() && e.Kind != hbasemodel.RegionServerRestarted {
@@ -160,8 +165,8 @@ func describe(e *hbasemodel.Event) (text string, look hue) {
 		return text, severity(doctor.Severity(e.New)).hue
 	}
 	switch e.Kind {
-	case hbasemodel.MasterLost, hbasemodel.RegionServerOffline, hbasemodel.ClusterDown, hbasemodel.ClusterLost, hbasemodel.ClusterIDChanged,
-		hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.ProcedureAborted:
+	case hbasemodel.MasterLost, hbasemodel.RegionServerOffline, hbasemodel.ClusterDown, hbasemodel.ClusterLost,
+		hbasemodel.ClusterIDChanged, hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.ProcedureAborted:
 		return text, red
 	case hbasemodel.MasterElected, hbasemodel.RegionServerOnline, hbasemodel.ClusterUp:
 		return text, green
@@ -179,8 +184,8 @@ const (
 	maxEventsPerRequest = "1000"
 )
 
-// heldEvents is a list of events in the API's format.
-type heldEvents struct {
+// eventList is a list of events in the API's format.
+type eventList struct {
 	State  hbasemodel.State  `json:"state"`
 	Rows   []json.RawMessage `json:"rows"`
 	Missed bool              `json:"missed"`
@@ -195,25 +200,25 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 	if afterID != "" {
 		query.Set("after", afterID)
 	}
-	following, lost, away := false, false, false
+	following, disconnected, quorumDown := false, false, false
 	for wait := eventPollInterval; ctx.Err() == nil; _ = timeouts.Sleep(ctx, wait) {
-		var events heldEvents
-		err := ask(ctx, j, path, query, &events)
-		var refused *refusal
+		var events eventList
+		err := getJSON(ctx, j, path, query, &events)
+		var refused *apiError
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil && (!following || errors.As(err, &refused) && refused.status < http.StatusInternalServerError):
 			return err
 		case err != nil:
-			if !lost {
+			if !disconnected {
 				j.logf("lost the connection (%v); retrying", err)
 			}
-			lost, wait = true, min(2*wait, maxRetryDelay)
+			disconnected, wait = true, min(2*wait, maxRetryDelay)
 			continue
-		case lost && events.State.Phase == monitor.Starting:
+		case disconnected && events.State.Phase == monitor.Starting:
 			continue // the server reports no change until it has read the tree
-		case lost:
+		case disconnected:
 			j.logf("reconnected, after event %s", query.Get("after"))
 		case !following:
 			j.logf("following %s", j.source)
@@ -229,9 +234,9 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 				events.Rows = nil // these happened before the command started
 			}
 		}
-		following, lost, wait = true, false, eventPollInterval
-		if gone := events.State.Phase == monitor.Gone; gone != away {
-			if away = gone; away {
+		following, disconnected, wait = true, false, eventPollInterval
+		if gone := events.State.Phase == monitor.Gone; gone != quorumDown {
+			if quorumDown = gone; quorumDown {
 				j.logf("the quorum cannot be reached (%s); changes will be shown when it is back", events.State.Problem)
 			} else {
 				j.logf("the quorum is back")
@@ -241,7 +246,7 @@ func (j *job) followEvents(ctx context.Context, path, afterID string) error {
 			j.logf("some events were missed")
 		}
 		for _, e := range events.Rows {
-			if err := j.event(e); err != nil {
+			if err := j.printClusterEvent(e); err != nil {
 				return err
 			}
 		}

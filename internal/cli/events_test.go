@@ -36,9 +36,9 @@ func TestFollowReconnectsOnceTheServerHasReadTheTree(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			_, said, err := run(t, nil, "events", "--follow", "--admin", server.URL)
-			if !strings.Contains(said, "lost the connection") || strings.Contains(said, "reconnected") != want {
-				t.Errorf("got %q and %v; want a lost connection, and a reconnect: %t", said, err, want)
+			_, stderr, err := run(t, nil, "events", "--follow", "--admin", server.URL)
+			if !strings.Contains(stderr, "lost the connection") || strings.Contains(stderr, "reconnected") != want {
+				t.Errorf("got %q and %v; want a lost connection, and a reconnect: %t", stderr, err, want)
 			}
 		})
 	}

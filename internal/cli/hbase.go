@@ -26,43 +26,53 @@ import (
 	"github.com/hquorum/hquorum/kerberos"
 )
 
+// This file has the settings with which commands and servers log in to HBase, and the calls to HBase's servers that a
+// command makes before it prints its result.
+
 // HBaseCredentials holds the settings for calls to HBase's servers, from flags and variables: simple or Kerberos
 // authentication, with or without TLS. Call Load before Options.
 type HBaseCredentials struct {
-	flags   *pflag.FlagSet // all flags
-	plain   *pflag.FlagSet // the flags of plainFlags
-	servers string         // the principal of HBase's servers
-	own     kerberos.Options
+	flags           *pflag.FlagSet // all flags
+	plain           *pflag.FlagSet // the flags of plainFlags
+	serverPrincipal string         // the principal of HBase's servers
+	login           kerberos.Options
 	// checks allows calls that check the health of HBase's servers, and counters allows reading their /jmx.
 	checks, counters bool
 
-	encrypted bool
-	files     certs.Client
-	tls       *tls.Config // nil: none
+	useTLS bool
+	files  certs.Client
+	tls    *tls.Config // nil: none
 }
 
 // Register adds the flags.
 func (c *HBaseCredentials) Register(flags *pflag.FlagSet) {
 	c.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
-	c.flags.StringVar(&c.servers, "hbase-principal", "", "principal of HBase's servers, such as "+hbaserpc.DefaultPrincipal+"@EXAMPLE.ORG; turns Kerberos on for them (environment: HQUORUM_HBASE_PRINCIPAL)")
-	c.flags.StringVar(&c.own.Keytab, "keytab", "", "keytab for logging in to HBase; default: your kinit ticket (KRB5CCNAME) (environment: HQUORUM_KEYTAB)")
-	c.flags.StringVar(&c.own.Principal, "principal", "", "the Kerberos principal to use at HBase, name@REALM; default: the first")
-	c.flags.StringVar(&c.own.Config, "krb5-conf", "", "Kerberos configuration file (environment: KRB5_CONFIG; default /etc/krb5.conf)")
+	c.flags.StringVar(&c.serverPrincipal, "hbase-principal", "",
+		"principal of HBase's servers, such as "+hbaserpc.DefaultPrincipal+"@EXAMPLE.ORG; turns Kerberos on for them "+
+			"(environment: HQUORUM_HBASE_PRINCIPAL)")
+	c.flags.StringVar(&c.login.Keytab, "keytab", "",
+		"keytab for logging in to HBase; default: your kinit ticket (KRB5CCNAME) (environment: HQUORUM_KEYTAB)")
+	c.flags.StringVar(&c.login.Principal, "principal", "",
+		"the Kerberos principal to use at HBase, name@REALM; default: the first")
+	c.flags.StringVar(&c.login.Config, "krb5-conf", "",
+		"Kerberos configuration file (environment: KRB5_CONFIG; default /etc/krb5.conf)")
 	c.flags.AddFlagSet(c.plainFlags())
 	flags.AddFlagSet(c.flags)
 }
 
-// plainFlags returns the flags whose variables have the same names. It sets them to their defaults.
+// plainFlags returns the flags whose environment variables have the standard names, such as HQUORUM_HBASE_TLS for
+// --hbase-tls. It resets the flags to their defaults.
 func (c *HBaseCredentials) plainFlags() *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.BoolVar(&c.checks, "hbase-checks", true, "call HBase's servers, to find what their znodes do not show")
 	flags.BoolVar(&c.counters, "hbase-counters", false, config.CountersUsage)
-	flags.BoolVar(&c.encrypted, "hbase-tls", false, "connect to HBase with TLS (environment: HQUORUM_HBASE_TLS)")
+	flags.BoolVar(&c.useTLS, "hbase-tls", false, "connect to HBase with TLS (environment: HQUORUM_HBASE_TLS)")
 	flags.StringVar(&c.files.CA, "hbase-cacert", "", "PEM file with the CAs of HBase's certificates; default: the "+
 		"system's (environment: HQUORUM_HBASE_CACERT)")
 	flags.StringVar(&c.files.Cert, "hbase-cert", "", "PEM file with a client certificate for HBase "+
 		"(environment: HQUORUM_HBASE_CERT)")
-	flags.StringVar(&c.files.Key, "hbase-key", "", "PEM file with the key of --hbase-cert (environment: HQUORUM_HBASE_KEY)")
+	flags.StringVar(&c.files.Key, "hbase-key", "",
+		"PEM file with the key of --hbase-cert (environment: HQUORUM_HBASE_KEY)")
 	c.plain = flags
 	return flags
 }
@@ -72,7 +82,7 @@ func (c *HBaseCredentials) loadTLS(lookup func(string) (string, bool)) (err erro
 	if c.plain == nil { // serve has no flags for these, only variables
 		c.plainFlags()
 	}
-	if err := input.FillFlags(c.plain, lookup); err != nil || !c.encrypted && c.files == (certs.Client{}) {
+	if err := input.FillFlags(c.plain, lookup); err != nil || !c.useTLS && c.files == (certs.Client{}) {
 		return err
 	}
 	if c.tls, err = c.files.Config(); err != nil {
@@ -89,8 +99,8 @@ func (c *HBaseCredentials) Load(lookup func(string) (string, bool)) error {
 	if err := c.loadKerberos(lookup); err != nil {
 		return err
 	}
-	if c.own.Keytab != "" {
-		if _, err := kerberos.Open(c.own); err != nil {
+	if c.login.Keytab != "" {
+		if _, err := kerberos.Open(c.login); err != nil {
 			return fmt.Errorf("--keytab, --krb5-conf: %w", err)
 		}
 	}
@@ -103,12 +113,13 @@ func (c *HBaseCredentials) loadKerberos(lookup func(string) (string, bool)) erro
 		text, _ := lookup(name)
 		return text
 	}
-	c.servers = cmp.Or(c.servers, variable("HQUORUM_HBASE_PRINCIPAL"))
-	c.own.Keytab = cmp.Or(c.own.Keytab, variable("HQUORUM_KEYTAB"))
-	c.own.Config = cmp.Or(c.own.Config, variable("KRB5_CONFIG"))
-	c.own.Cache = variable("KRB5CCNAME")
-	if service, host, ok := strings.Cut(c.servers, "/"); c.servers != "" && (!ok || service == "" || host == "") {
-		return fmt.Errorf("--hbase-principal %s: write it as hbase/_HOST@REALM", c.servers)
+	c.serverPrincipal = cmp.Or(c.serverPrincipal, variable("HQUORUM_HBASE_PRINCIPAL"))
+	c.login.Keytab = cmp.Or(c.login.Keytab, variable("HQUORUM_KEYTAB"))
+	c.login.Config = cmp.Or(c.login.Config, variable("KRB5_CONFIG"))
+	c.login.Cache = variable("KRB5CCNAME")
+	if service, host, ok := strings.Cut(c.serverPrincipal, "/"); c.serverPrincipal != "" &&
+		(!ok || service == "" || host == "") {
+		return fmt.Errorf("--hbase-principal %s: write it as hbase/_HOST@REALM", c.serverPrincipal)
 	}
 	return nil
 }
@@ -117,32 +128,33 @@ func (c *HBaseCredentials) loadKerberos(lookup func(string) (string, bool)) erro
 // authentication first, and uses the ticket from kinit if the server refuses that.
 func (c *HBaseCredentials) Options(log zerolog.Logger) hbaserpc.Options {
 	o := hbaserpc.Options{
-		Authentication: hbaserpc.IfAsked, Principal: c.servers, TLS: c.tls, Log: log,
-		Credentials: func() (*kerberos.Client, error) { return kerberos.Open(c.own) },
+		Authentication: hbaserpc.IfAsked, Principal: c.serverPrincipal, TLS: c.tls, Log: log,
+		Credentials: func() (*kerberos.Client, error) { return kerberos.Open(c.login) },
 	}
-	if c.servers != "" || c.own.Keytab != "" || c.own.Principal != "" {
+	if c.serverPrincipal != "" || c.login.Keytab != "" || c.login.Principal != "" {
 		o.Authentication = hbaserpc.Kerberos
 	}
 	return o
 }
 
-// serverHBaseOptions returns how a server logs in to HBase, and a function that says what is wrong with its credentials
-// now. The settings come only from variables. Trouble with them never keeps the server from starting.
+// serverHBaseOptions returns the options with which a server logs in to HBase, and a function that returns what is
+// currently wrong with its credentials. The settings come only from environment variables. Bad settings never keep the
+// server from starting.
 func serverHBaseOptions(lookup func(string) (string, bool), log zerolog.Logger) (hbaserpc.Options, func() error) {
 	var c HBaseCredentials
-	broken := c.loadKerberos(lookup)
+	loadErr := c.loadKerberos(lookup)
 	if err := c.loadTLS(lookup); err != nil { // trust nobody, rather than fall back to plain text
-		broken, c.tls = err, &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
+		loadErr, c.tls = err, &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 	}
 	problem := func() error {
-		if broken != nil || c.own.Keytab == "" {
-			return broken
+		if loadErr != nil || c.login.Keytab == "" {
+			return loadErr
 		}
-		own, err := kerberos.Open(c.own)
+		own, err := kerberos.Open(c.login)
 		if err != nil {
 			return err
 		}
-		return krb5.AccountOf(own.Principal(), c.own.Keytab).Refusal(time.Now())
+		return krb5.AccountOf(own.Principal(), c.login.Keytab).Refusal(time.Now())
 	}
 	if err := problem(); err != nil {
 		log.Warn().Err(err).Msg("cannot log in to HBase")
@@ -150,9 +162,9 @@ func serverHBaseOptions(lookup func(string) (string, bool), log zerolog.Logger) 
 	return c.Options(log), problem
 }
 
-// calledBy returns which of HBase's servers a command calls before it answers, or nil if it calls none. This applies
-// only to --zk, because an hquorum server has already called them.
-func calledBy(command string) probe.Wanted {
+// serversToProbe returns which of HBase's servers a command calls before it prints its result, or nil if it calls none.
+// This applies only to --zk, because an hquorum server has already called them.
+func serversToProbe(command string) probe.Wanted {
 	switch command {
 	case "doctor", "status":
 		return func(payload.ServerName, bool) bool { return true }
@@ -162,29 +174,29 @@ func calledBy(command string) probe.Wanted {
 	return nil
 }
 
-// call calls the wanted HBase servers once, and passes their answers to the lookout.
-func (o *options) call(ctx context.Context, l *monitor.Monitor, wanted probe.Wanted) {
+// probeHBase calls the wanted HBase servers once, and passes the results to the monitor.
+func (o *options) probeHBase(ctx context.Context, l *monitor.Monitor, wanted probe.Wanted) {
 	if wanted == nil || o.hbase == nil || !o.hbase.checks {
 		return
 	}
 	probe.New(probe.Options{
-		Model: l.Model(), Parent: o.cluster, Named: o.named(), RPC: o.hbase.Options(zerolog.Nop()),
+		Model: l.Model(), Parent: o.cluster, Named: o.namedParents(), RPC: o.hbase.Options(zerolog.Nop()),
 		Counters: o.hbase.counters, Changed: l.Reevaluate,
 	}).Once(ctx, o.timeout, wanted)
 }
 
-// named returns the parent of the cluster that the user has named, if any.
-func (o *options) named() []string {
+// namedParents returns the parent of the cluster that the user has named, if any.
+func (o *options) namedParents() []string {
 	if o.cluster == "" {
 		return nil
 	}
 	return []string{o.cluster}
 }
 
-// caller returns a function for regions.Options.Call.
-func (o *options) caller(l *monitor.Monitor) func(context.Context, []payload.ServerName) {
+// probeFunc returns a function for regions.Options.Call.
+func (o *options) probeFunc(l *monitor.Monitor) func(context.Context, []payload.ServerName) {
 	return func(ctx context.Context, servers []payload.ServerName) {
-		o.call(ctx, l, func(s payload.ServerName, _ bool) bool { return slices.Contains(servers, s) })
+		o.probeHBase(ctx, l, func(s payload.ServerName, _ bool) bool { return slices.Contains(servers, s) })
 	}
 }
 

@@ -19,15 +19,17 @@ func TestHBaseCredentials(t *testing.T) {
 		as          hbaserpc.Authentication
 		who         string // empty: nobody
 	}{
-		"nothing":             {as: hbaserpc.IfAsked, env: map[string]string{"KRB5CCNAME": r.Cache + "x"}},
-		"a ticket":            {as: hbaserpc.IfAsked, env: map[string]string{"KRB5CCNAME": "FILE:" + r.Cache}, who: "nobody@TEST.REALM"},
-		"the servers":         {credentials: HBaseCredentials{servers: "hbase/_HOST@R"}, env: map[string]string{"KRB5CCNAME": r.Cache}, as: hbaserpc.Kerberos, who: "nobody@TEST.REALM"},
+		"nothing": {as: hbaserpc.IfAsked, env: map[string]string{"KRB5CCNAME": r.Cache + "x"}},
+		"a ticket": {as: hbaserpc.IfAsked, env: map[string]string{"KRB5CCNAME": "FILE:" + r.Cache},
+			who: "nobody@TEST.REALM"},
+		"the servers": {credentials: HBaseCredentials{serverPrincipal: "hbase/_HOST@R"},
+			env: map[string]string{"KRB5CCNAME": r.Cache}, as: hbaserpc.Kerberos, who: "nobody@TEST.REALM"},
 		"the servers, by env": {env: map[string]string{"HQUORUM_HBASE_PRINCIPAL": "hbase/_HOST", "KRB5CCNAME": r.Cache}, as: hbaserpc.Kerberos, who: "nobody@TEST.REALM"},
 		"a keytab, by env":    {env: map[string]string{"HQUORUM_KEYTAB": r.Keytab}, as: hbaserpc.Kerberos, who: "ops@TEST.REALM"},
 	} {
 		p := test.credentials
-		if p.own.Config == "" {
-			p.own.Config = r.Config
+		if p.login.Config == "" {
+			p.login.Config = r.Config
 		}
 		if err := p.Load(func(name string) (string, bool) { return test.env[name], test.env[name] != "" }); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -35,7 +37,8 @@ func TestHBaseCredentials(t *testing.T) {
 		}
 		o := p.Options(zerolog.Nop())
 		own, err := o.Credentials()
-		if (err == nil) != (test.who != "") || err == nil && own.Principal() != test.who || o.Authentication != test.as || o.Principal != p.servers {
+		if (err == nil) != (test.who != "") || err == nil && own.Principal() != test.who ||
+			o.Authentication != test.as || o.Principal != p.serverPrincipal {
 			t.Errorf("%s: %+v %v", name, o, err)
 		}
 	}

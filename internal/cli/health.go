@@ -16,13 +16,13 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 	"github.com/hquorum/hquorum/internal/config"
-	nearby "github.com/hquorum/hquorum/internal/server/local"
+	"github.com/hquorum/hquorum/internal/server/local"
 )
 
 // maxHealthBytes limits how much of the response is read.
 const maxHealthBytes = 64 << 10
 
-const usualAdmin, usualAdminPort = "http://127.0.0.1:8080", 8080
+const defaultAdmin, defaultAdminPort = "http://127.0.0.1:8080", 8080
 
 func healthCommand() *cobra.Command {
 	var admin string
@@ -44,18 +44,18 @@ Exit code: 0 yes; 1 no, or no answer.`,
 			defer cancel()
 			// Do not use a proxy: the server is usually on this machine.
 			transport := &http.Transport{DisableKeepAlives: true}
-			if admin = cmp.Or(admin, adminOf(input.LookupEnv)); admin == "" {
-				admin = usualAdmin
-				// If there are several, the usual admin port decides.
-				local, _, err := thisMachine.find()
-				if local == nil && err == nil {
-					local = thisMachine.waiting()
+			if admin = cmp.Or(admin, adminFromEnv(input.LookupEnv)); admin == "" {
+				admin = defaultAdmin
+				// If several quorums run on this machine, use the one that has the default admin port.
+				found, _, err := thisMachine.find()
+				if found == nil && err == nil {
+					found = thisMachine.waitingServer()
 				}
-				if local != nil {
-					admin, transport = nearby.URL, local.Transport()
-				} else if errors.Is(err, nearby.ErrStranger) {
+				if found != nil {
+					admin, transport = local.URL, found.Transport()
+				} else if errors.Is(err, local.ErrStranger) {
 					return err
-				} else if err := nearby.CheckPort(usualAdminPort); err != nil {
+				} else if err := local.CheckPort(defaultAdminPort); err != nil {
 					return fmt.Errorf("%w; to use it, name it with --admin", err)
 				}
 			}
@@ -63,24 +63,24 @@ Exit code: 0 yes; 1 no, or no answer.`,
 			if alive {
 				path = "/healthz"
 			}
-			said, err := healthOfAll(ctx, transport, splitAdmins(admin), path)
+			response, err := healthOfAll(ctx, transport, splitAdmins(admin), path)
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), said)
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), response)
 			return err
 		},
 	}
 	cmd.Flags().StringVar(&admin, "admin", "", "URL of the server's --admin-listen (environment: HQUORUM_ADMIN or"+
-		" HQUORUM_ADMIN_LISTEN; default: the server on this machine, or "+usualAdmin+")")
+		" HQUORUM_ADMIN_LISTEN; default: the server on this machine, or "+defaultAdmin+")")
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the process answers")
 	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Second, "how long to wait for an answer")
 	return cmd
 }
 
-// adminOf returns the admin URL that the environment names, or "". In a server's own environment, such as its
+// adminFromEnv returns the admin URL that the environment names, or "". In a server's own environment, such as its
 // container, that is the server's admin port.
-func adminOf(lookup func(string) (string, bool)) string {
+func adminFromEnv(lookup func(string) (string, bool)) string {
 	if admin, _ := lookup("HQUORUM_ADMIN"); admin != "" {
 		return admin
 	}
@@ -99,28 +99,28 @@ func adminOf(lookup func(string) (string, bool)) string {
 	return "http://" + net.JoinHostPort(host, port)
 }
 
-// healthOfAll is like health for servers that it asks concurrently. If there are several, it names each.
+// healthOfAll calls health for all servers concurrently. If there are several, each line and error names its server.
 func healthOfAll(ctx context.Context, transport http.RoundTripper, admins []string, path string) (string, error) {
 	if len(admins) == 1 {
 		return health(ctx, transport, admins[0], path)
 	}
 	lines, failures := make([]string, len(admins)), make([]error, len(admins))
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, admin := range admins {
 		where, err := AdminURL(admin)
 		if err != nil {
 			failures[i] = err
 			continue
 		}
-		asking.Go(func() {
-			said, err := health(ctx, transport, admin, path)
-			lines[i] = where.Host + ": " + said
+		wg.Go(func() {
+			response, err := health(ctx, transport, admin, path)
+			lines[i] = where.Host + ": " + response
 			if err != nil {
 				failures[i] = fmt.Errorf("%s: %w", where.Host, err)
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return strings.Join(lines, "\n"), errors.Join(failures...)
 }
 
@@ -143,15 +143,15 @@ func health(ctx context.Context, transport http.RoundTripper, admin, path string
 	if err != nil {
 		return "", err
 	}
-	said := strings.TrimSpace(string(body))
+	text := strings.TrimSpace(string(body))
 	if !isHealthAnswer(response) {
 		return "", fmt.Errorf("another program than hquorum answers at %s (%s): `ss -ltnp` names it. Stop it, or give "+
 			"hquorum another --admin-listen", where.Host, response.Status)
 	}
 	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("%s says %d: %s", path, response.StatusCode, said)
+		return "", fmt.Errorf("%s says %d: %s", path, response.StatusCode, text)
 	}
-	return said, nil
+	return text, nil
 }
 
 // isHealthAnswer reports whether a response may come from hquorum. hquorum answers in plain text.

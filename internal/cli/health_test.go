@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestHealthSaysWhyNot checks that the error for a server that is not ready contains the server's reason.
-func TestHealthSaysWhyNot(t *testing.T) {
+func TestHealthReportsWhyAServerIsNotReady(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/readyz" {
 			w.WriteHeader(http.StatusServiceUnavailable)
@@ -24,8 +23,9 @@ func TestHealthSaysWhyNot(t *testing.T) {
 	if _, err := health(t.Context(), http.DefaultTransport, server.URL+"/v1/", "/readyz"); err == nil {
 		t.Error("with /v1/ in the URL, got no error; want the answer of /readyz")
 	}
-	if said, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz"); err != nil || said != "ok" {
-		t.Errorf("alive: %q, %v", said, err)
+	if response, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz"); err != nil ||
+		response != "ok" {
+		t.Errorf("alive: %q, %v", response, err)
 	}
 }
 
@@ -41,7 +41,7 @@ func TestHealthAsksItsServer(t *testing.T) {
 		{"10.0.0.1:8080", ":9090", "10.0.0.1:8080"},
 	} {
 		variables := map[string]string{"HQUORUM_ADMIN": test.admin, "HQUORUM_ADMIN_LISTEN": test.listen}
-		got := adminOf(func(name string) (string, bool) { return variables[name], variables[name] != "" })
+		got := adminFromEnv(func(name string) (string, bool) { return variables[name], variables[name] != "" })
 		if got != test.want {
 			t.Errorf("%+v: %q", test, got)
 		}
@@ -67,13 +67,14 @@ func TestHealthRecognisesAnotherProgram(t *testing.T) {
 			w.WriteHeader(c.status)
 			_, _ = w.Write([]byte(c.body))
 		}))
-		said, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz")
+		response, err := health(t.Context(), http.DefaultTransport, server.URL, "/healthz")
 		server.Close()
 		if err != nil {
-			said = err.Error()
+			response = err.Error()
 		}
-		if strings.Contains(said, "another program") != c.foreign || strings.Contains(said, c.body) == c.foreign {
-			t.Errorf("for %d %q: got %q; want it to blame another program: %t", c.status, c.body, said, c.foreign)
+		if strings.Contains(response, "another program") != c.foreign ||
+			strings.Contains(response, c.body) == c.foreign {
+			t.Errorf("for %d %q: got %q; want it to blame another program: %t", c.status, c.body, response, c.foreign)
 		}
 	}
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/internal/config"
 )
 
+// This file formats --help: it groups the flags under headings, and moves rarely needed ones to help topics. It also
+// generates the manual pages from the same texts.
+
 var (
 	// sourceFlags select the server or the files that a command reads.
 	sourceFlags = config.Group{Title: "Where to look (default: the server on this machine)", Flags: []string{
@@ -95,7 +98,7 @@ func sortFlags(flags *pflag.FlagSet, all []config.Group) [][]*pflag.Flag {
 	return members
 }
 
-// placeholders stand for the value of a flag in --help, by its type.
+// placeholders maps the type of a flag to the word that stands for its value in --help.
 var placeholders = map[string]string{
 	"bool": "", "stringSlice": "strings", "stringArray": "string", "float64": "float", "int64": "size",
 }
@@ -176,7 +179,7 @@ func manCommand() *cobra.Command {
 	}
 }
 
-// markup matches what Markdown would spoil: indented lines, such as a table, and the start of a <placeholder>.
+// markup matches text that Markdown would garble: indented lines, such as a table, and the start of a <placeholder>.
 var markup = regexp.MustCompile(`(?m)(^[ \t].*\n)+|\\?<`)
 
 // helpToMarkdown rewrites the help of cmd and its subcommands, because cobra reads it as Markdown.

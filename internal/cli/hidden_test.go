@@ -22,22 +22,22 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-// guarded is a server with the znodes of an HBase, and a client that may change their ACLs.
-type guarded struct {
+// aclFixture is a server with the znodes of an HBase, and a client that may change their ACLs.
+type aclFixture struct {
 	*zk.Conn
 	t       *testing.T
 	address string
 }
 
-func (g *guarded) must(err error) {
+func (g *aclFixture) must(err error) {
 	g.t.Helper()
 	if err != nil {
 		g.t.Fatal(err)
 	}
 }
 
-func newGuarded(t *testing.T) *guarded {
-	g := &guarded{t: t}
+func newACLFixture(t *testing.T) *aclFixture {
+	g := &aclFixture{t: t}
 	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	g.must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -55,7 +55,7 @@ func newGuarded(t *testing.T) *guarded {
 	return g
 }
 
-func (g *guarded) copy(q *sourcetest.Quorum, path string) {
+func (g *aclFixture) copy(q *sourcetest.Quorum, path string) {
 	z, children, err := q.Read(g.t.Context(), path)
 	g.must(err)
 	_, err = g.Create(path, z.Data, int32(min(z.Stat.EphemeralOwner, zk.FlagEphemeral)), zk.WorldACL(zk.PermAll))
@@ -65,13 +65,13 @@ func (g *guarded) copy(q *sourcetest.Quorum, path string) {
 	}
 }
 
-func (g *guarded) allow(rel string, perms int32) {
+func (g *aclFixture) allow(rel string, perms int32) {
 	_, err := g.SetACL("/hbase/"+rel, zk.WorldACL(perms), -1)
 	g.must(err)
 }
 
 // show returns the output of a command, or the dashboard's page for a path, on one line.
-func (g *guarded) show(screen string) string {
+func (g *aclFixture) show(screen string) string {
 	var out string
 	if screen[0] == '/' {
 		out = g.page(screen)
@@ -84,7 +84,7 @@ func (g *guarded) show(screen string) string {
 	return strings.Join(strings.Fields(out), " ")
 }
 
-func (g *guarded) page(path string) string {
+func (g *aclFixture) page(path string) string {
 	source, err := zksource.New(zksource.Options{Servers: []string{g.address}})
 	g.must(err)
 	l := monitor.New(monitor.Options{Quorum: source})
@@ -97,9 +97,9 @@ func (g *guarded) page(path string) string {
 	return answer.Body.String()
 }
 
-// found returns the doctor's findings, including those that do not count yet.
-func (g *guarded) found() (all []string) {
-	var f findings
+// findings returns the doctor's findings, including those that do not count yet.
+func (g *aclFixture) findings() (all []string) {
+	var f doctorResult
 	g.must(json.Unmarshal([]byte(g.show("doctor -o json")), &f))
 	for _, a := range append(f.Rows, f.Pending...) {
 		all = append(all, a.Rule+" "+a.Subject)
@@ -107,11 +107,11 @@ func (g *guarded) found() (all []string) {
 	return all
 }
 
-// TestHiddenIsNotAbsent hides each znode in turn: those that a secure HBase closes, and the others too.
+// TestHiddenIsNotAbsent hides each znode in turn with an ACL: those that a secure HBase protects, and the others too.
 func TestHiddenIsNotAbsent(t *testing.T) {
 	suite.In(t, suite.Doctor)
-	g := newGuarded(t)
-	open := g.found()
+	g := newACLFixture(t)
+	open := g.findings()
 	if got := g.show("status") + g.show("doctor") + g.show("/"); strings.Contains(got, "ACLs hide") {
 		t.Errorf("with open znodes, got %s; want nothing hidden", got)
 	}
@@ -124,7 +124,8 @@ func TestHiddenIsNotAbsent(t *testing.T) {
 	for _, rel := range append(names, "rs/"+rs1, "backup-masters/"+m2, "table/orders", "replication/rs",
 		"replication/peers", "replication/peers/1", "replication/peers/1/peer-state") {
 		g.allow(rel, zk.PermAdmin)
-		if got := slices.DeleteFunc(g.found(), func(f string) bool { return slices.Contains(open, f) }); len(got) > 0 {
+		isOld := func(f string) bool { return slices.Contains(open, f) }
+		if got := slices.DeleteFunc(g.findings(), isOld); len(got) > 0 {
 			t.Errorf("with %s hidden, got the new findings %q; want none", rel, got)
 		}
 		for _, screen := range strings.Fields("status doctor / " + views[rel]) {
@@ -144,8 +145,8 @@ func TestHiddenIsNotAbsent(t *testing.T) {
 	}
 }
 
-func TestHiddenRunningTellsCrashFromShutdown(t *testing.T) {
-	g := newGuarded(t)
+func TestHiddenRunningZnodeDistinguishesCrashFromShutdown(t *testing.T) {
+	g := newACLFixture(t)
 	g.allow("running", zk.PermAdmin)
 	for _, rel := range []string{"master", "backup-masters/" + m2, "rs/" + rs1, "rs/" + rs2} {
 		g.must(g.Delete("/hbase/"+rel, -1))

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// foreignCommands has the advice for commands that people know from other programs, such as zkServer.sh and zkCli.sh.
-// A similar spelling would mislead here: it leads from "start" and "stop" to "stay".
+// foreignCommands holds the advice for commands that people know from other programs, such as zkServer.sh and zkCli.sh.
+// Suggestions by spelling would mislead here: they lead from "start" and "stop" to "stay".
 var foreignCommands = map[string]string{
 	"start":            "did you mean hquorum serve?",
 	"start-foreground": "did you mean hquorum serve?",
@@ -51,8 +51,8 @@ func refuseUnknownSubcommands(root *cobra.Command) {
 	}
 }
 
-// foreignFlags has our words for flags that people know from zetcd, etcdctl and others. The first that a command has
-// is the hint.
+// foreignFlags maps flags that people know from zetcd, etcdctl and others to our equivalents. The hint is the first
+// equivalent that the command has.
 var foreignFlags = map[string][]string{
 	"endpoints": {"etcd-endpoints", "zk"},
 	"zkaddr":    {"listen", "zk"},
@@ -70,7 +70,7 @@ var foreignFlags = map[string][]string{
 // maxHints is the largest number of flags that a hint names. More would be no help.
 const maxHints = 3
 
-// hintFlag adds to the error about an unknown flag what the user may have meant.
+// hintFlag adds a suggestion to the error about an unknown flag.
 func hintFlag(cmd *cobra.Command, err error) error {
 	unknown, is := errors.AsType[*pflag.NotExistError](err)
 	if !is {
@@ -81,7 +81,7 @@ func hintFlag(cmd *cobra.Command, err error) error {
 		word, _, _ = strings.Cut(letters, "=")
 	}
 	owner, prefix := cmd, "--"
-	if !cmd.HasParent() { // other servers need no command before their flags
+	if !cmd.HasParent() { // the user probably left out "serve", which other servers do not need
 		owner, _, _ = cmd.Find([]string{"serve"}) // it exists
 		prefix = owner.CommandPath() + " --"
 	}
@@ -99,7 +99,7 @@ func likelyFlags(word string, flags *pflag.FlagSet) []string {
 			return []string{ours}
 		}
 	}
-	if len(word) < 3 || foreignFlags[word] != nil { // a similar spelling would be chance
+	if len(word) < 3 || foreignFlags[word] != nil { // a similar spelling would be a coincidence
 		return nil
 	}
 	var names []string

@@ -110,11 +110,11 @@ func literals(t *testing.T, root string) (all []string) {
 		for {
 			switch _, kind, text := words.Scan(); kind {
 			case token.STRING:
-				said, err := strconv.Unquote(text)
+				literal, err := strconv.Unquote(text)
 				if err != nil {
 					return fmt.Errorf("%s: %s: %w", path, text, err)
 				}
-				all = append(all, said)
+				all = append(all, literal)
 			case token.EOF:
 				return nil
 			}

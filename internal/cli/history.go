@@ -37,14 +37,15 @@ Exit code: 0 the changes are shown, if there are any; 1 the server cannot tell, 
 	flags.BoolVarP(&below, "recursive", "R", false, "also show the znodes below it")
 	flags.IntVar(&limit, "limit", 1000, "maximum number of changes to show; the latest are kept")
 	flags.BoolVarP(&follow, "follow", "f", false, "show new changes as they happen; needs --admin")
-	return e.apiCommand(cmd, &options{historic: true, earliest: "a day before"}, func(ctx context.Context, j *job, args []string) error {
+	o := &options{needsHistory: true, sinceDefault: "a day before"}
+	return e.apiCommand(cmd, o, func(ctx context.Context, j *job, args []string) error {
 		query := url.Values{"path": {args[0]}, "below": {strconv.FormatBool(below)}, "limit": {strconv.Itoa(limit)}}
 		if err := j.addSince(query); err != nil {
 			return err
 		}
 		if !follow {
-			defer j.reading()()
-			return ofQuorum(ctx, j, "/history", query, func(p *page, h *api.History) {
+			defer j.showReadProgress()()
+			return printResource(ctx, j, "/history", query, func(p *page, h *api.History) {
 				showHistory(p, h)
 				if h.Below > 0 {
 					p.note("Not shown: %s below it. -R lists them.", count(h.Below, "change"))
@@ -58,8 +59,8 @@ Exit code: 0 the changes are shown, if there are any; 1 the server cannot tell, 
 	})
 }
 
-// reading prints a progress message every few seconds while files are read. Call end to stop it.
-func (j *job) reading() (end func()) {
+// showReadProgress prints a progress message every few seconds while files are read. Call end to stop it.
+func (j *job) showReadProgress() (end func()) {
 	if !j.files.Given() {
 		return func() {}
 	}
@@ -76,7 +77,7 @@ func (j *job) followHistory(ctx context.Context, query url.Values) error {
 			apitypes.Completeness
 			Rows []json.RawMessage `json:"rows"`
 		}
-		if err := ask(ctx, j, "/history", query, &h); err != nil {
+		if err := getJSON(ctx, j, "/history", query, &h); err != nil {
 			return err
 		}
 		if !h.Told {
@@ -122,7 +123,8 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
   hquorum diff --from "1d ago" --zk-data copy/ -o json | jq -r '.rows[].kind'`,
 	}
 	cmd.Flags().StringVar(&from, "from", "", "the earlier moment, written like --to")
-	return e.apiCommand(cmd, &options{historic: true, at: "to"}, func(ctx context.Context, j *job, _ []string) error {
+	o := &options{needsHistory: true, atFlag: "to"}
+	return e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		if from == "" {
 			return errors.New("--from is required: the time to compare with, such as --from 03:00")
 		}
@@ -130,13 +132,13 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 		if err != nil {
 			return err
 		}
-		defer j.reading()()
+		defer j.showReadProgress()()
 		query := url.Values{"from": {then}, "cluster": {j.cluster}}
-		return ofQuorum(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
+		return printResource(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
 			p.missing(d.Completeness)
 			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT")
 			for _, h := range d.Rows {
-				text, look := describe(&h.Event)
+				text, look := describeEvent(&h.Event)
 				t.row(p.clock(h.Time), cell{string(h.Kind), look}, h.Cluster, h.By, text)
 			}
 			if d.Hidden > 0 {

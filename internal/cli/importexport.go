@@ -19,8 +19,11 @@ import (
 	shimstore "github.com/hquorum/hquorum/shim/store"
 )
 
+// This file has the commands import and export, which convert between a ZooKeeper's data directory and hquorum's
+// storage. leave uses the code of export.
+
 func importCommand() *cobra.Command {
-	var r restoring
+	var r restoreFlags
 	var o persistence.Options
 	var incomplete bool
 	cmd := &cobra.Command{
@@ -80,8 +83,8 @@ like those of a server that lost power.`,
 	return cmd
 }
 
-// exported is the output of export and leave.
-type exported struct {
+// exportResult is the output of export and leave.
+type exportResult struct {
 	Dir        string       `json:"dir"`
 	Znodes     int          `json:"znodes"`
 	Sessions   int          `json:"sessions"`
@@ -93,7 +96,7 @@ type exported struct {
 }
 
 func exportCommand() *cobra.Command {
-	w := writing{saving: saving{packing: string(snapshot.Plain)}}
+	w := exportFlags{saveFlags: saveFlags{packing: string(snapshot.Plain)}}
 	cmd := &cobra.Command{
 		Use:   "export DIR",
 		Short: "Export the data as a ZooKeeper's data directory",
@@ -126,31 +129,34 @@ To go back to ZooKeeper, run hquorum leave instead: after an export, hquorum is 
 			return w.out.print(cmd.OutOrStdout(), done, done.show)
 		},
 	}
-	w.register(cmd, byAsking)
+	w.register(cmd, preferServer)
 	return cmd
 }
 
-// writing holds the flags of export and leave, which write a ZooKeeper's data directory.
-type writing struct {
-	saving
+// exportFlags holds the flags of export and leave, which write a ZooKeeper's data directory.
+type exportFlags struct {
+	saveFlags
 	logs  string
 	types bool
 }
 
-func (w *writing) register(cmd *cobra.Command, how approach) {
+func (w *exportFlags) register(cmd *cobra.Command, how accessMode) {
 	flags := cmd.Flags()
 	flags.StringVar(&w.logs, "log-dir", "", "the ZooKeeper's dataLogDir, if it has one")
-	flags.BoolVar(&w.types, "extended-types", false, "keep containers and TTL znodes, instead of making them persistent; for a ZooKeeper 3.5 or later with extendedTypesEnabled=true")
+	flags.BoolVar(&w.types, "extended-types", false, "keep containers and TTL znodes, instead of making them "+
+		"persistent; for a ZooKeeper 3.5 or later with extendedTypesEnabled=true")
 	w.storageOptions.register(cmd)
 	cmd.PreRunE = func(*cobra.Command, []string) error { return w.storageOptions.load(cmd, how) }
 	w.out.Register(cmd)
 }
 
-// writer writes a ZooKeeper's data directory, as persistence.Write does.
-type writer func(dir, logs string, t *datatree.Tree) error
+// dataDirWriter writes a ZooKeeper's data directory, as persistence.Write does.
+type dataDirWriter func(dir, logs string, t *datatree.Tree) error
 
 // run loads the quorum's tree, and calls write to store it in dir.
-func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write writer) (exported, error) {
+func (w *exportFlags) run(
+	ctx context.Context, cmd *cobra.Command, dir string, write dataDirWriter,
+) (exportResult, error) {
 	w.errOut = cmd.ErrOrStderr()
 	in, out := io.Pipe()
 	var saving sync.WaitGroup
@@ -162,9 +168,9 @@ func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write
 	})
 	t, err := snapshot.LoadTree(in)
 	if err != nil {
-		return exported{}, err
+		return exportResult{}, err
 	}
-	done := exported{
+	done := exportResult{
 		Dir: dir, Znodes: t.Len(), Sessions: len(t.Sessions), Ending: t.ForeignPasswords, Zxid: snapshot.Hex(t.Zxid),
 	}
 	if !w.types {
@@ -182,12 +188,13 @@ func (w *writing) run(ctx context.Context, cmd *cobra.Command, dir string, write
 	return done, err
 }
 
-func (e exported) show(row func(...any)) {
+func (e exportResult) show(row func(...any)) {
 	row("written", fmt.Sprintf("%d znodes and %s, up to zxid %v", e.Znodes, count(e.Sessions, "session"), e.Zxid))
 	if e.Ending > 0 {
 		row("sessions", fmt.Sprintf("%d of them will expire: a ZooKeeper does not accept their passwords", e.Ending))
 	}
 	if e.Persistent > 0 {
-		row("persistent", fmt.Sprintf("%d containers and TTL znodes became persistent; see --extended-types", e.Persistent))
+		row("persistent",
+			fmt.Sprintf("%d containers and TTL znodes became persistent; see --extended-types", e.Persistent))
 	}
 }

@@ -41,19 +41,20 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 	}
 	cmd.Flags().StringVar(&around, "around", "", "show from ten minutes before this moment until twenty minutes after it")
 	cmd.Flags().BoolVar(&all, "all", false, "list every event by itself")
-	o := &options{historic: true, at: "until", earliest: "an hour before", formats: []string{string(asMarkdown)}}
+	o := &options{needsHistory: true, atFlag: "until", sinceDefault: "an hour before",
+		formats: []string{string(asMarkdown)}}
 	e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
 		query := url.Values{}
 		if err := j.addSince(query); err != nil {
 			return err
 		}
-		defer j.reading()()
-		body, err := j.getOfCluster(ctx, "/incident", query)
+		defer j.showReadProgress()()
+		body, err := j.getClusterResource(ctx, "/incident", query)
 		if err != nil {
 			return err
 		}
 		if j.output != asMarkdown {
-			_, err = printAnswer(j, body, func(p *page, i *api.Incident) {
+			_, err = printResponse(j, body, func(p *page, i *api.Incident) {
 				showIncident(p, report.New(i.Incident, p.zone, all))
 			})
 			return err

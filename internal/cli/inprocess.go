@@ -27,6 +27,9 @@ import (
 	front "github.com/hquorum/hquorum/lookout"
 )
 
+// This file lets a command use the HTTP API without an hquorum server. It runs a monitor of the quorum in this process,
+// waits until that has loaded the tree, and passes requests directly to the handler of the API.
+
 // zkSource returns a source for any servers of ZooKeeper's protocol. Without parents it finds the clusters by itself.
 // An error means that the arguments are invalid.
 func zkSource(servers, parents []string, c *Credentials) (*zksource.Source, error) {
@@ -40,17 +43,17 @@ func zkSource(servers, parents []string, c *Credentials) (*zksource.Source, erro
 // lookupTimeout is how long a lookup in HBase may take.
 const lookupTimeout = 5 * time.Second
 
-// connectZK returns a client of an API that this process serves from its own lookout. It waits until the lookout has
+// connectZK returns a client of an API that this process serves from its own monitor. It waits until the monitor has
 // loaded the tree.
 func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Writer) (*apiClient, error) {
 	source, err := zkSource(o.zk, parents, &o.credentials)
 	if err != nil {
 		return nil, err
 	}
-	if !o.queues {
+	if !o.needsQueues {
 		source = source.WithoutQueues()
 	}
-	quorum := &loading{Quorum: source}
+	quorum := &progressQuorum{Quorum: source}
 	l := monitor.New(monitor.Options{
 		Quorum: quorum, Parents: parents, OwnSession: true, Silence: o.silence, Log: zerolog.Nop(),
 	})
@@ -60,17 +63,17 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 		return nil, err
 	}
 	// The lookup times out before the command does, so that its error can name the unreachable server.
-	asking := regions.Options{
+	lookupOptions := regions.Options{
 		Model: l.Model(), Away: l.Away, Timeout: min(lookupTimeout, o.timeout*9/10), Log: zerolog.Nop(),
 	}
 	if o.hbase != nil {
-		asking.RPC, asking.Call = o.hbase.Options(zerolog.Nop()), o.caller(l)
-		asking.ClusterRPC = hbaseclient.Trust{Model: l.Model(), Named: o.named()}.Options
+		lookupOptions.RPC, lookupOptions.Call = o.hbase.Options(zerolog.Nop()), o.probeFunc(l)
+		lookupOptions.ClusterRPC = hbaseclient.Trust{Model: l.Model(), Named: o.namedParents()}.Options
 	}
-	a := serveAPI(ctx, l, regions.New(asking))
-	a.source, a.identity, a.patience = strings.Join(o.zk, ","), o.credentials.String(), o.timeout
+	a := serveAPI(ctx, l, regions.New(lookupOptions))
+	a.source, a.identity, a.requestTimeout = strings.Join(o.zk, ","), o.credentials.String(), o.timeout
 	loaded := quorum.showProgress(errOut)
-	err = a.await(connecting, l)
+	err = a.awaitLoad(connecting, l)
 	loaded()
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = quorum.timedOut(a.source, o.timeout)
@@ -79,7 +82,7 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 		a.close()
 		return nil, err
 	}
-	o.call(ctx, l, o.calls)
+	o.probeHBase(ctx, l, o.probeTargets)
 	return a, nil
 }
 
@@ -88,34 +91,34 @@ func (o *options) connectZK(ctx context.Context, parents []string, errOut io.Wri
 func serveAPI(ctx context.Context, l *monitor.Monitor, lookups *regions.Pool) *apiClient {
 	// Run ends with the client, not with ctx, so that requests in progress can finish.
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
-	var looking sync.WaitGroup
-	looking.Go(func() { _ = l.Run(running) })
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = l.Run(running) })
 	l.UseLocators(lookups)
-	client := &http.Client{Transport: inProcess{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{})}}
+	client := &http.Client{Transport: handlerTransport{api.Handler((*front.Lookout)(l.Unrestricted()), api.Options{})}}
 	return &apiClient{base: "http://local", client: client, close: func() {
 		stop()
 		if lookups != nil {
 			lookups.Close()
 		}
-		looking.Wait()
+		wg.Wait()
 	}}
 }
 
-// inProcess passes requests to a handler in this process, without a connection.
-type inProcess struct{ http.Handler }
+// handlerTransport passes requests to a handler in this process, without a connection.
+type handlerTransport struct{ http.Handler }
 
 // RoundTrip implements http.RoundTripper.
-func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer := &recorder{header: http.Header{}, status: http.StatusOK}
-	h.ServeHTTP(answer, r)
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response := &recorder{header: http.Header{}, status: http.StatusOK}
+	h.ServeHTTP(response, r)
 	if err := r.Context().Err(); err != nil {
 		return nil, err
 	}
 	return &http.Response{
-		StatusCode: answer.status,
-		Status:     fmt.Sprintf("%d %s", answer.status, http.StatusText(answer.status)),
-		Header:     answer.header,
-		Body:       io.NopCloser(&answer.body),
+		StatusCode: response.status,
+		Status:     fmt.Sprintf("%d %s", response.status, http.StatusText(response.status)),
+		Header:     response.header,
+		Body:       io.NopCloser(&response.body),
 	}, nil
 }
 
@@ -135,8 +138,8 @@ func (r *recorder) Write(b []byte) (int, error) { return r.body.Write(b) }
 // WriteHeader implements http.ResponseWriter.
 func (r *recorder) WriteHeader(status int) { r.status = status }
 
-// await waits until the lookout has loaded the tree, or until ctx ends.
-func (a *apiClient) await(ctx context.Context, l *monitor.Monitor) error {
+// awaitLoad waits until the monitor has loaded the tree, or until ctx ends.
+func (a *apiClient) awaitLoad(ctx context.Context, l *monitor.Monitor) error {
 	changes := l.Changes()
 	for {
 		if l.State().Phase == monitor.Watching {
@@ -146,7 +149,7 @@ func (a *apiClient) await(ctx context.Context, l *monitor.Monitor) error {
 			text := away.Error()
 			switch {
 			case errors.Is(away, zk.ErrNoAuth):
-				text += a.denied()
+				text += a.deniedHint()
 			case errors.Is(away, zksource.ErrLost):
 				text += " right after it was made: " +
 					"does the server require a login (--zk-sasl-…, --zk-cert; enforce.auth.schemes)?"
@@ -159,20 +162,21 @@ func (a *apiClient) await(ctx context.Context, l *monitor.Monitor) error {
 	}
 }
 
-// showsQueues reports whether a command that gives no verdict needs the queues of replication in its model.
-func showsQueues(command string) bool {
+// needsQueues reports whether a command that gives no verdict needs the replication queues in its model.
+func needsQueues(command string) bool {
 	return slices.Contains([]string{"replication", "events", "incident", "zkdump"}, command)
 }
 
-// loading is a quorum that counts the znodes that a command has read.
-type loading struct {
+// progressQuorum wraps a quorum to track the progress of the load: it counts the znodes that were read, and records why
+// connecting fails.
+type progressQuorum struct {
 	hbasemodel.Quorum
 	znodes atomic.Int64
 	faults atomic.Pointer[func() hosts.Faults] // of the current attempt to connect
 }
 
 // Follow implements hbasemodel.Source.
-func (l *loading) Follow(ctx context.Context, sink hbasemodel.Sink) error {
+func (l *progressQuorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	l.znodes.Store(0)
 	ctx, faults := hosts.Observe(ctx)
 	l.faults.Store(&faults)
@@ -180,12 +184,12 @@ func (l *loading) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 }
 
 // ListWatches implements sourceapi.WatchLister.
-func (l *loading) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+func (l *progressQuorum) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
 	return sourceapi.ListWatches(ctx, l.Quorum, f)
 }
 
 // showProgress reports on a long load until end is called.
-func (l *loading) showProgress(errOut io.Writer) (end func()) {
+func (l *progressQuorum) showProgress(errOut io.Writer) (end func()) {
 	log := Log(errOut)
 	return everyTwoSeconds(func() {
 		if n := l.znodes.Load(); n > 0 {
@@ -195,7 +199,7 @@ func (l *loading) showProgress(errOut io.Writer) (end func()) {
 }
 
 // timedOut returns the error for a load that has not finished in time.
-func (l *loading) timedOut(servers string, timeout time.Duration) error {
+func (l *progressQuorum) timedOut(servers string, timeout time.Duration) error {
 	var faults hosts.Faults
 	if pending := l.faults.Load(); pending != nil {
 		faults = (*pending)()

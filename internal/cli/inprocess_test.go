@@ -19,7 +19,7 @@ func TestOnlyALongLoadShowsProgress(t *testing.T) {
 		time.Second: "", 3 * time.Second: "hquorum: still reading: 1 znode so far\n",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var l loading
+			var l progressQuorum
 			var got strings.Builder
 			end := l.showProgress(&got)
 			countingSink{hbasemodel.New(hbasemodel.Options{}), &l.znodes}.Put(hbasemodel.Znode{Path: "/hbase"})
@@ -32,7 +32,7 @@ func TestOnlyALongLoadShowsProgress(t *testing.T) {
 	}
 }
 
-func TestTimeoutSaysWhatEachServerDid(t *testing.T) {
+func TestTimeoutReportsEachServersFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dial := func(_ context.Context, _, address string) (net.Conn, error) {
 			if address == "dead:2181" {
@@ -47,7 +47,7 @@ func TestTimeoutSaysWhatEachServerDid(t *testing.T) {
 			t.Fatal(err)
 		}
 		const timeout = 2 * time.Second
-		l := &loading{Quorum: source}
+		l := &progressQuorum{Quorum: source}
 		go func() { _ = l.Follow(t.Context(), nil) }()
 		time.Sleep(timeout)
 		const want = "dead:2181: no route to host; hung:2181: it accepts connections, but opens no session"

@@ -22,20 +22,23 @@ import (
 	"github.com/hquorum/hquorum/kerberos"
 )
 
-// joining holds the flags that join has in addition to those of serve.
-type joining struct {
-	always      bool // false: only with --join
+// This file has the commands that migrate from a running ZooKeeper. join runs a server that copies and follows the
+// ensemble, and move asks that server to take over.
+
+// joinFlags holds the flags that join has in addition to those of serve.
+type joinFlags struct {
+	required    bool // true for join; serve copies a ZooKeeper only with --join
 	zk          Servers
 	credentials Credentials
 	login       ensembleLogin
-	files       string // the data directory of a standalone ZooKeeper
-	logs        string
+	dataDir     string // the data directory of a standalone ZooKeeper
+	logDir      string
 	startOver   bool
 }
 
 func joinCommand() *cobra.Command {
-	j := &joining{always: true}
-	cmd := (&serving{join: j}).command()
+	j := &joinFlags{required: true}
+	cmd := (&serveFlags{join: j}).command()
 	cmd.Use, cmd.Short = "join", "Copy a running ZooKeeper ensemble, and follow it"
 	cmd.Long = `Joins a ZooKeeper ensemble (3.4 to 3.9) as an observer, copies its tree, and follows every change.
 The ensemble and its clients notice nothing, and you can stop this command at any time. The
@@ -61,26 +64,26 @@ changes, or if the quorum has gone back to the ZooKeeper (hquorum leave).`
 	return cmd
 }
 
-func (j *joining) register(flags *pflag.FlagSet) {
+func (j *joinFlags) register(flags *pflag.FlagSet) {
 	flags.Var(&j.zk, "zk", "all servers of the ensemble, host:port,…; default: those of --join or --zoo-cfg")
 	j.credentials.Register(flags)
 	j.login.register(flags)
-	flags.StringVar(&j.files, "zk-data-dir", "", "for a single ZooKeeper: its data directory, on this machine")
-	flags.StringVar(&j.logs, "zk-log-dir", "", "for a single ZooKeeper: its dataLogDir, if it has one")
+	flags.StringVar(&j.dataDir, "zk-data-dir", "", "for a single ZooKeeper: its data directory, on this machine")
+	flags.StringVar(&j.logDir, "zk-log-dir", "", "for a single ZooKeeper: its dataLogDir, if it has one")
 	flags.BoolVar(&j.startOver, "anew", false, "delete the existing copy, and start again")
 }
 
-// settle decides which ZooKeeper to copy, stores it in --join, and reports whether there is one. ensemble lists the
-// servers of --zoo-cfg.
-func (j *joining) settle(flags *pflag.FlagSet, o *config.Options, ensemble []string) (bool, error) {
+// resolveServers decides which ZooKeeper to copy, stores it in --join, and reports whether there is one. ensemble lists
+// the servers of --zoo-cfg.
+func (j *joinFlags) resolveServers(flags *pflag.FlagSet, o *config.Options, ensemble []string) (bool, error) {
 	servers := o.Join
 	switch {
-	case j.always && len(j.zk) > 0:
+	case j.required && len(j.zk) > 0:
 		servers = j.zk
-	case j.always && len(servers) == 0:
+	case j.required && len(servers) == 0:
 		servers = ensemble
 	}
-	if len(servers) == 0 && j.always {
+	if len(servers) == 0 && j.required {
 		return false, errors.New("name the ZooKeeper with --zk, such as --zk zk1:2181,zk2:2181,zk3:2181, " +
 			"or give a --zoo-cfg with server.N lines; a single ZooKeeper needs --zk and --zk-data-dir")
 	}
@@ -95,43 +98,46 @@ func (j *joining) settle(flags *pflag.FlagSet, o *config.Options, ensemble []str
 	return true, nil
 }
 
-// answerTimeout is how long a ZooKeeper may take to answer an ordinary client request.
-const answerTimeout = 15 * time.Second
+// zkCallTimeout is how long a ZooKeeper may take to answer an ordinary client request.
+const zkCallTimeout = 15 * time.Second
 
-// copy returns the copy of the ZooKeeper that the server starts with.
-func (j *joining) copy() (*migrate.Copy, error) {
+// newCopy returns the migrate.Copy that follows the ZooKeeper for the server.
+func (j *joinFlags) newCopy() (*migrate.Copy, error) {
 	if err := j.credentials.Load(input.LookupEnv); err != nil {
 		return nil, err
 	}
 	return migrate.NewCopy(migrate.CopyOptions{
-		Client:  j.credentials.ClientOptions(j.zk, answerTimeout),
-		Probe:   func(ctx context.Context) error { return j.credentials.probeAll(ctx, j.zk, answerTimeout, "srvr") },
+		Client:  j.credentials.ClientOptions(j.zk, zkCallTimeout),
+		Probe:   func(ctx context.Context) error { return j.credentials.probeAll(ctx, j.zk, zkCallTimeout, "srvr") },
 		Dialer:  j.login.dialer,
-		Dir:     j.files,
-		Logs:    j.logs,
+		Dir:     j.dataDir,
+		Logs:    j.logDir,
 		Replace: j.startOver,
 	}), nil
 }
 
 // ensembleLogin holds the TLS and SASL settings with which the servers of a ZooKeeper ensemble connect to each other.
 type ensembleLogin struct {
-	secrets certs.Client
-	jaas    string
-	section string
+	tlsFiles certs.Client
+	jaas     string
+	section  string
 }
 
 func (m *ensembleLogin) register(flags *pflag.FlagSet) {
-	flags.StringVar(&m.secrets.CA, "quorum-cacert", "", "CA certificates of the ensemble's servers, if they use TLS among themselves (sslQuorum)")
-	flags.StringVar(&m.secrets.Cert, "quorum-cert", "", "client certificate for them")
-	flags.StringVar(&m.secrets.Key, "quorum-key", "", "key of --quorum-cert")
-	flags.StringVar(&m.jaas, "quorum-jaas", "", "JAAS file with which the ensemble's servers log in to each other (quorum.auth.enableSasl)")
-	flags.StringVar(&m.section, "quorum-jaas-section", "QuorumLearner", "section of --quorum-jaas (quorum.auth.learner.saslLoginContext)")
+	flags.StringVar(&m.tlsFiles.CA, "quorum-cacert", "",
+		"CA certificates of the ensemble's servers, if they use TLS among themselves (sslQuorum)")
+	flags.StringVar(&m.tlsFiles.Cert, "quorum-cert", "", "client certificate for them")
+	flags.StringVar(&m.tlsFiles.Key, "quorum-key", "", "key of --quorum-cert")
+	flags.StringVar(&m.jaas, "quorum-jaas", "",
+		"JAAS file with which the ensemble's servers log in to each other (quorum.auth.enableSasl)")
+	flags.StringVar(&m.section, "quorum-jaas-section", "QuorumLearner",
+		"section of --quorum-jaas (quorum.auth.learner.saslLoginContext)")
 }
 
 func (m *ensembleLogin) dialer() (ensemble.Dialer, error) {
 	var dialer ensemble.Dialer = &net.Dialer{}
-	if m.secrets != (certs.Client{}) {
-		tlsConfig, err := m.secrets.Config()
+	if m.tlsFiles != (certs.Client{}) {
+		tlsConfig, err := m.tlsFiles.Config()
 		if err != nil {
 			return nil, fmt.Errorf("--quorum-cacert, --quorum-cert, --quorum-key: %w", err)
 		}
@@ -187,7 +193,7 @@ the command: the message says which; 2 it has taken over, but has refused the lo
 			}
 			var outcome error
 			err = migrate.RequestMove(ctx, dir, o, func(e *migrate.Event) error {
-				if e.State == migrate.EventProblem { // before the takeover, Move fails too
+				if e.State == migrate.EventProblem { // before the takeover, RequestMove also returns an error
 					outcome = Warnings
 				}
 				return out.print(cmd.OutOrStdout(), e, func(row func(...any)) {
@@ -205,8 +211,10 @@ the command: the message says which; 2 it has taken over, but has refused the lo
 	flags := cmd.Flags()
 	registerDataDir(flags)
 	flags.BoolVar(&o.DryRun, "dry-run", false, "only check, and change nothing")
-	flags.StringSliceVar(&o.Logs, "logs", nil, "data directories of ZooKeepers, each followed by its dataLogDir if it has one; needed from a majority if you cannot stop the leader last")
-	flags.StringSliceVar(&o.Stopped, "stopped", nil, "ZooKeepers, by name or server.N, that you know have stopped but that cannot show it: machine off, pod deleted")
+	flags.StringSliceVar(&o.Logs, "logs", nil, "data directories of ZooKeepers, each followed by its dataLogDir if "+
+		"it has one; needed from a majority if you cannot stop the leader last")
+	flags.StringSliceVar(&o.Stopped, "stopped", nil,
+		"ZooKeepers, by name or server.N, that you know have stopped but that cannot show it: machine off, pod deleted")
 	out.Register(cmd)
 	return cmd
 }

@@ -25,8 +25,8 @@ import (
 // be run again.
 const TempFail ExitCode = 75
 
-// childCommand checks the arguments, which are either empty or a child command after --.
-func childCommand(cmd *cobra.Command, args []string) error {
+// checkChildArgs checks the arguments, which are either empty or a child command after --.
+func checkChildArgs(cmd *cobra.Command, args []string) error {
 	switch dash := cmd.ArgsLenAtDash(); {
 	case dash > 0, dash < 0 && len(args) > 0:
 		return fmt.Errorf("%q: put -- before the command to run", args[0])
@@ -41,14 +41,15 @@ func childCommand(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// unblockOutput keeps a log that is stuck, or has lost its reader, from disturbing a command that holds a lease.
+// unblockOutput makes the command's own output non-blocking, so that a stuck or closed pipe cannot disturb it while it
+// holds a lease.
 func (j *job) unblockOutput() {
-	j.childErr, j.errOut, j.events = j.errOut, unblocked(j.errOut), unblocked(j.events)
+	j.childErr, j.errOut, j.events = j.errOut, nonBlockingWriter(j.errOut), nonBlockingWriter(j.events)
 }
 
-// hold waits until the lease or ctx ends, and runs the child command in the meantime if there is one. It returns the
-// child's exit code, which is 0 if hquorum's own SIGTERM ended it, and nil without a child.
-func (j *job) hold(ctx context.Context, l child.Lease, args, env []string) (*int, error) {
+// holdLease waits until the lease or ctx ends, and runs the child command in the meantime if there is one. It returns
+// the child's exit code, which is 0 if hquorum's own SIGTERM ended it, and nil without a child.
+func (j *job) holdLease(ctx context.Context, l child.Lease, args, env []string) (*int, error) {
 	if len(args) == 0 {
 		select {
 		case <-ctx.Done():
@@ -72,9 +73,9 @@ func (j *job) hold(ctx context.Context, l child.Lease, args, env []string) (*int
 	return &code, nil
 }
 
-// exitOf returns the error that sets the exit code. released means that the lease was given up voluntarily, and code is
-// the exit code of the child command.
-func exitOf(err error, released bool, code *int) error {
+// leaseExitError returns the error that sets the exit code. released means that the lease was given up voluntarily, and
+// code is the exit code of the child command.
+func leaseExitError(err error, released bool, code *int) error {
 	switch {
 	case err != nil:
 		return err
@@ -86,15 +87,16 @@ func exitOf(err error, released bool, code *int) error {
 	return nil
 }
 
-// stopTime returns how long the child command may take to stop, given --stop-within and the session timeout.
-func stopTime(within, session time.Duration) (time.Duration, error) {
+// stopTimeout returns how long the child command may take to stop, given --stop-within and the session timeout.
+func stopTimeout(within, session time.Duration) (time.Duration, error) {
 	switch {
 	case within == 0:
 		return session / 5, nil
 	case within < 0:
 		return 0, fmt.Errorf("--stop-within %v: must be greater than 0", within)
 	case within > session/2:
-		return 0, fmt.Errorf("--stop-within %v is more than half of the session timeout, which is %v in this quorum", within, session)
+		return 0, fmt.Errorf("--stop-within %v is more than half of the session timeout, which is %v in this quorum",
+			within, session)
 	}
 	return within, nil
 }
@@ -141,8 +143,9 @@ func (f *serverFlag) startedAt(now time.Time) (payload.ServerName, error) {
 	return s, nil
 }
 
-// parentToJoin returns the Parent for a candidate or a region server. Only --cluster can ask to join an HBase. A
-// cluster key cannot, because it is copied from HBase's settings, and often sits in the environment.
+// parentToJoin returns the Parent option for a candidate or a region server. Only an explicit --cluster allows joining
+// an HBase. A cluster key in --zk does not, because it is copied from HBase's settings and is often set in the
+// environment.
 func (o *options) parentToJoin(ctx context.Context, session *quorum.Session) (string, error) {
 	switch {
 	case o.flags.Changed("cluster"):
@@ -154,7 +157,7 @@ func (o *options) parentToJoin(ctx context.Context, session *quorum.Session) (st
 	return o.cluster, err
 }
 
-// explainHBase replaces the error for an unnamed parent with one that names the flag.
+// explainHBase replaces detect.ErrHBase with an error that suggests --cluster.
 func (o *options) explainHBase(err error) error {
 	if errors.Is(err, detect.ErrHBase) {
 		return fmt.Errorf("HBase uses %[1]s: name a parent znode of your own, such as --cluster /my-job, "+

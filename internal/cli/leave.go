@@ -18,8 +18,11 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the commands for going back to ZooKeeper. leave disconnects the clients and writes a ZooKeeper's data
+// directory, after a trial run. stay cancels a leave, or gives up the way back.
+
 func leaveCommand() *cobra.Command {
-	w := leaving{writing: writing{saving: saving{packing: string(snapshot.Plain)}}}
+	w := leaveFlags{exportFlags: exportFlags{saveFlags: saveFlags{packing: string(snapshot.Plain)}}}
 	cmd := &cobra.Command{
 		Use:   "leave DIR",
 		Short: "Go back to ZooKeeper while clients run",
@@ -45,21 +48,23 @@ all sessions.`,
 			return w.leave(ctx, cmd, args[0])
 		},
 	}
-	w.register(cmd, byOrder)
+	w.register(cmd, requireServer)
 	return cmd
 }
 
-// leaving holds the flags and the state of leave.
-type leaving struct {
-	writing
-	stopped bool // this process stands in for the server
+// leaveFlags holds the flags and the state of leave.
+type leaveFlags struct {
+	exportFlags
+	standingIn bool // this process stands in for the server
 }
 
-// leave goes back through the server that runs in the data directory, or stands in for a stopped one.
-func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) error {
+// leave asks the server that runs in the data directory to leave. If that server is stopped, this process stands in for
+// it.
+func (l *leaveFlags) leave(ctx context.Context, cmd *cobra.Command, dir string) error {
 	route, err := server.FindRoute(ctx, l.options.DataDir)
 	switch {
-	case errors.Is(err, backend.ErrNotRunning) && l.holds() && l.options.Embedded() && !l.stopped && ctx.Err() == nil:
+	case errors.Is(err, backend.ErrNotRunning) && l.hasEtcdData() && l.options.Embedded() && !l.standingIn &&
+		ctx.Err() == nil:
 		return l.leaveStopped(ctx, cmd, dir)
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
@@ -70,7 +75,7 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 	if err := cmp.Or(err, route.Served()); err != nil {
 		return err
 	}
-	if err := l.rehearse(ctx, cmd, target, route); err != nil {
+	if err := l.trialRun(ctx, cmd, target, route); err != nil {
 		return err
 	}
 	if route == nil { // the server was still starting
@@ -84,7 +89,7 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 		}
 	}
 	warn()
-	done, err := l.handBack(ctx, cmd, target)
+	done, err := l.disconnectAndExport(ctx, cmd, target)
 	if err != nil {
 		return err
 	}
@@ -95,8 +100,8 @@ func (l *leaving) leave(ctx context.Context, cmd *cobra.Command, dir string) err
 	return err
 }
 
-func (l *leaving) leaveStopped(ctx context.Context, cmd *cobra.Command, dir string) error {
-	l.alone()
+func (l *leaveFlags) leaveStopped(ctx context.Context, cmd *cobra.Command, dir string) error {
+	l.dropMembers()
 	end, err := server.StandIn(ctx, l.options)
 	if errors.Is(err, backend.ErrCluster) {
 		err = errors.New("a stopped member may lack the quorum's latest data")
@@ -106,15 +111,17 @@ func (l *leaving) leaveStopped(ctx context.Context, cmd *cobra.Command, dir stri
 			"you cannot, stop them all, run `hquorum member survive --data-dir %s`, and repeat this command",
 			l.options.DataDir, err, textfmt.ShellQuote(l.options.DataDir))
 	}
-	l.stopped = true
+	l.standingIn = true
 	return errors.Join(l.leave(ctx, cmd, dir), end())
 }
 
-// rehearse checks that the directory can be written.
-func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to persistence.Target, route *server.Route) error {
+// trialRun checks that the directory can be written.
+func (l *leaveFlags) trialRun(
+	ctx context.Context, cmd *cobra.Command, to persistence.Target, route *server.Route,
+) error {
 	tried, err := l.run(ctx, cmd, to.Dir, persistence.Try)
 	switch {
-	case err != nil && (route == nil || route.Left || l.stopped):
+	case err != nil && (route == nil || route.Left || l.standingIn):
 		return fmt.Errorf("nothing has changed: %w", err)
 	case err != nil:
 		return fmt.Errorf("nothing has changed, and clients are served as before: %w", err)
@@ -125,31 +132,34 @@ func (l *leaving) rehearse(ctx context.Context, cmd *cobra.Command, to persisten
 	return nil
 }
 
-// handBack disconnects the clients, and writes the directory. If that fails, it cancels its own leave.
-func (l *leaving) handBack(ctx context.Context, cmd *cobra.Command, to persistence.Target) (exported, error) {
-	dir, regardless := l.options.DataDir, context.WithoutCancel(ctx)
-	before, err := server.Leave(regardless, dir, to.Member)
+// disconnectAndExport disconnects the clients, and writes the directory. If writing fails, it cancels the leave, unless
+// an earlier command had begun it.
+func (l *leaveFlags) disconnectAndExport(
+	ctx context.Context, cmd *cobra.Command, to persistence.Target,
+) (exportResult, error) {
+	dir, uncancellable := l.options.DataDir, context.WithoutCancel(ctx)
+	alreadyLeft, err := server.Leave(uncancellable, dir, to.Member)
 	if err != nil {
-		return exported{}, fmt.Errorf("%w; hquorum status says who serves now", err)
+		return exportResult{}, fmt.Errorf("%w; hquorum status says who serves now", err)
 	}
 	cmd.PrintErrln("hquorum: clients are disconnected; to cancel, run hquorum stay")
 	done, err := l.run(ctx, cmd, to.Dir, persistence.Write)
 	if err == nil {
-		route, _ := server.FindRoute(regardless, dir) // the files are complete, even if the server has stopped
+		route, _ := server.FindRoute(uncancellable, dir) // the files are complete, even if the server has stopped
 		if route != nil && route.Refusal == "" && (!route.Left || route.Zxid != znode.Zxid(done.Zxid)) {
 			return done, errors.New("somebody has run hquorum stay meanwhile: do not start the ZooKeepers")
 		}
 	}
-	if err == nil || before { // after an earlier leave, a ZooKeeper may have started
+	if err == nil || alreadyLeft { // after an earlier leave, a ZooKeeper may have started
 		return done, err
 	}
-	switch _, failed := server.Stay(regardless, dir); {
+	switch _, failed := server.Stay(uncancellable, dir); {
 	case errors.Is(failed, backend.ErrNotRunning):
 		return done, errors.New("the server has stopped, and clients stay disconnected: " +
 			"start it, and repeat this command or run hquorum stay")
 	case failed != nil:
 		return done, fmt.Errorf("%w; clients stay disconnected until you run hquorum stay: %w", err, failed)
-	case l.stopped:
+	case l.standingIn:
 		return done, fmt.Errorf("hquorum is still the quorum: %w", err)
 	}
 	return done, fmt.Errorf("clients are served again: %w", err)
@@ -185,9 +195,9 @@ ends the search for the old ZooKeepers, so use it if another ensemble has their 
 			if forGood {
 				stay = server.StayForGood
 			}
-			said, err := stay(ctx, dir)
+			response, err := stay(ctx, dir)
 			if err == nil {
-				cmd.PrintErrln("hquorum:", said)
+				cmd.PrintErrln("hquorum:", response)
 			}
 			return err
 		},

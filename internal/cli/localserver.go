@@ -13,8 +13,10 @@ import (
 	"github.com/hquorum/hquorum/internal/server/local"
 )
 
-// nearbyTimeout limits each step of the search for a server on this machine.
-const nearbyTimeout = time.Second
+// This file finds the hquorum servers that run on this machine, so that commands need no --zk or --admin there.
+
+// localTimeout limits each step of the search for a server on this machine.
+const localTimeout = time.Second
 
 // localServer is an hquorum server on this machine.
 type localServer struct {
@@ -24,20 +26,20 @@ type localServer struct {
 
 // machine is the machine that a command runs on.
 type machine struct {
-	servers func() []local.Server // local.All
-	waiters func() []local.Server // local.Waiting
-	usual   string                // the default of --zk
+	servers        func() []local.Server // local.All
+	waitingServers func() []local.Server // local.Waiting
+	defaultAddress string                // the default of --zk
 }
 
 var thisMachine = machine{local.All, local.Waiting, defaultZK}
 
-// answering returns the servers that match and answer.
-func (m machine) answering(match func(local.Server) bool) (all []*localServer) {
+// responsiveServers returns the servers that match and that respond.
+func (m machine) responsiveServers(match func(local.Server) bool) (all []*localServer) {
 	for _, s := range m.servers() {
 		if !match(s) {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), nearbyTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), localTimeout)
 		if about, err := s.About(ctx); err == nil {
 			all = append(all, &localServer{s, about})
 		}
@@ -46,27 +48,27 @@ func (m machine) answering(match func(local.Server) bool) (all []*localServer) {
 	return all
 }
 
-// waiting returns the server on this machine that waits for the usual port, or nil.
-func (m machine) waiting() *localServer {
-	for _, s := range (machine{servers: m.waiters}).answering(m.hasUsualPort) {
+// waitingServer returns the server on this machine that is waiting for the default client port, or nil.
+func (m machine) waitingServer() *localServer {
+	for _, s := range (machine{servers: m.waitingServers}).responsiveServers(m.hasDefaultPort) {
 		return s
 	}
 	return nil
 }
 
-func (m machine) hasUsualPort(s local.Server) bool {
-	_, port, _ := net.SplitHostPort(m.usual) // it is a constant
+func (m machine) hasDefaultPort(s local.Server) bool {
+	_, port, _ := net.SplitHostPort(m.defaultAddress) // it is a constant
 	return strings.HasSuffix(s.Address(), ":"+port)
 }
 
-// at returns the server on this machine that has one of these client addresses, or nil.
-func (m machine) at(addresses ...string) *localServer {
+// serverAt returns the server on this machine that has one of these client addresses, or nil.
+func (m machine) serverAt(addresses ...string) *localServer {
 	if len(m.servers()) == 0 {
 		return nil
 	}
 	for _, address := range addresses {
 		resolved := resolve(address)
-		found := m.answering(func(s local.Server) bool { return slices.ContainsFunc(resolved, s.Serves) })
+		found := m.responsiveServers(func(s local.Server) bool { return slices.ContainsFunc(resolved, s.Serves) })
 		if found != nil {
 			return found[0]
 		}
@@ -74,14 +76,14 @@ func (m machine) at(addresses ...string) *localServer {
 	return nil
 }
 
-// resolve returns the IP addresses of a server as --zk names it.
+// resolve returns the IP addresses and the port for a server in --zk.
 func resolve(address string) (all []netip.AddrPort) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		host, port = address, "2181"
 	}
 	number, _ := strconv.ParseUint(port, 10, 16) // Servers.Set has checked it
-	ctx, cancel := context.WithTimeout(context.Background(), nearbyTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), localTimeout)
 	defer cancel()
 	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the command reports an unknown host later
 	for _, ip := range ips {
@@ -90,25 +92,25 @@ func resolve(address string) (all []netip.AddrPort) {
 	return all
 }
 
-// find returns the server that a command without flags talks to, and its client address. Whatever listens at the
-// usual address comes first, and the server is nil unless that is an hquorum.
+// find returns the server that a command without flags uses, and its client address. Whatever listens at the default
+// address has priority. If that is not an hquorum, the server is nil.
 func (m machine) find() (*localServer, string, error) {
-	if s := m.at(m.usual); s != nil || len(m.servers()) == 0 {
-		return s, m.usual, nil
+	if s := m.serverAt(m.defaultAddress); s != nil || len(m.servers()) == 0 {
+		return s, m.defaultAddress, nil
 	}
-	for _, usual := range resolve(m.usual) { // a ZooKeeper may belong to any user, but it has no socket
+	for _, usual := range resolve(m.defaultAddress) { // a ZooKeeper may belong to any user, but it has no socket
 		announced := slices.ContainsFunc(m.servers(), func(s local.Server) bool { return s.Serves(usual) })
-		if err := local.CheckPort(usual.Port()); announced && err != nil && m.waiting() == nil {
+		if err := local.CheckPort(usual.Port()); announced && err != nil && m.waitingServer() == nil {
 			return nil, "", fmt.Errorf("%w; to use it, name it with --zk or --admin", err)
 		}
 	}
-	if c, err := net.DialTimeout("tcp", m.usual, nearbyTimeout); err == nil {
+	if c, err := net.DialTimeout("tcp", m.defaultAddress, localTimeout); err == nil {
 		c.Close()
-		return nil, m.usual, nil
+		return nil, m.defaultAddress, nil
 	}
-	all := m.answering(func(local.Server) bool { return true })
+	all := m.responsiveServers(func(local.Server) bool { return true })
 	if len(all) == 0 {
-		return nil, m.usual, nil
+		return nil, m.defaultAddress, nil
 	}
 	first := all[0]
 	if !slices.ContainsFunc(all[1:], func(s *localServer) bool { return s.Quorum == "" || s.Quorum != first.Quorum }) {
@@ -125,8 +127,9 @@ func (m machine) find() (*localServer, string, error) {
 	return nil, "", fmt.Errorf("several quorums run on this machine; choose one: %s", strings.Join(choices, ", "))
 }
 
-// askLocally makes the command use the API of a server on this machine, if this user may.
-func (o *options) askLocally(s *localServer) {
+// useLocalAPI makes the command use the API of a server on this machine: through its socket if this user is allowed to,
+// or else at its admin port.
+func (o *options) useLocalAPI(s *localServer) {
 	switch {
 	case s == nil:
 	case s.Allowed:

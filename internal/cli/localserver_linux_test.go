@@ -42,7 +42,7 @@ func localQuorums(t *testing.T, quorums ...string) (m machine, addresses []strin
 func machineWith(addresses ...string) machine {
 	foreign := func(s local.Server) bool { return !slices.Contains(addresses, s.Address()) }
 	own := func() []local.Server { return slices.DeleteFunc(local.All(), foreign) }
-	return machine{own, bare.waiters, "127.0.0.1:0"}
+	return machine{own, bare.waitingServers, "127.0.0.1:0"}
 }
 
 func runOn(t *testing.T, m machine, args ...string) (string, error) {
@@ -71,7 +71,7 @@ func TestCommandsDoNotGuessTheQuorum(t *testing.T) {
 	if _, err := runOn(t, m, "masters"); err == nil || !strings.Contains(err.Error(), "--zk "+addresses[1]) {
 		t.Errorf("got %v, want the choices", err)
 	}
-	m.usual = addresses[1]
+	m.defaultAddress = addresses[1]
 	if got, err := runOn(t, m, "masters"); err != nil || strings.Contains(got, "using") {
 		t.Errorf("got %q, %v; want the masters of the usual server, without a remark", got, err)
 	}
@@ -84,8 +84,8 @@ func TestWhateverHasTheUsualPortComesFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	m.usual = other.Addr().String()
-	if local, address, err := m.find(); local != nil || address != m.usual || err != nil {
-		t.Errorf("got %v at %s, %v; want no hquorum, and %s", local, address, err, m.usual)
+	m.defaultAddress = other.Addr().String()
+	if local, address, err := m.find(); local != nil || address != m.defaultAddress || err != nil {
+		t.Errorf("got %v at %s, %v; want no hquorum, and %s", local, address, err, m.defaultAddress)
 	}
 }

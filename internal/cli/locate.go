@@ -19,11 +19,11 @@ import (
 	"github.com/hquorum/hquorum/locate"
 )
 
-// Unserved is the exit code of locate where a region was found that nobody serves.
+// Unserved is the exit code of locate if it finds a region that no server serves.
 const Unserved ExitCode = 2
 
-// atOnce is how many regions are asked for at a time.
-const atOnce = 10_000
+// regionsPageSize is how many regions one request asks for.
+const regionsPageSize = 10_000
 
 func locateCommand(e environment) *cobra.Command {
 	var all bool
@@ -58,19 +58,19 @@ is not open, or its server is down or does not answer.`,
 }
 
 func locateRow(ctx context.Context, j *job, table, row string) error {
-	body, err := j.getOfCluster(ctx, "/locate", url.Values{"table": {table}, "row": {row}})
+	body, err := j.getClusterResource(ctx, "/locate", url.Values{"table": {table}, "row": {row}})
 	if err != nil {
 		return err
 	}
-	at, err := printAnswer(j, body, func(p *page, at *api.Located) { showPlace(p, &at.Region) })
+	at, err := printResponse(j, body, func(p *page, at *api.Located) { showPlace(p, &at.Region) })
 	if err != nil {
 		return err
 	}
-	return unserved(at.Region)
+	return exitIfUnserved(at.Region)
 }
 
-// unserved is a verdict if one of the places is not served.
-func unserved(places ...apitypes.Place) error {
+// exitIfUnserved returns Unserved if one of the regions is not served.
+func exitIfUnserved(places ...apitypes.Place) error {
 	for _, at := range places {
 		if at.Problem != "" {
 			return Unserved
@@ -79,14 +79,15 @@ func unserved(places ...apitypes.Place) error {
 	return nil
 }
 
-// locateAll asks page by page, and prints one answer.
+// locateAll fetches all regions of a table page by page, and prints them as one result.
 func locateAll(ctx context.Context, j *job, table string) error {
-	cluster, err := j.one(ctx)
+	cluster, err := j.selectedCluster(ctx)
 	if err != nil {
 		return err
 	}
-	path := below(cluster, "/tables/"+url.PathEscape(table)+"/regions")
-	all, err := allPages(ctx, j, path, "from", url.Values{"limit": {strconv.Itoa(atOnce)}}, func(all, page *api.Regions) (next string) {
+	path := clusterPath(cluster, "/tables/"+url.PathEscape(table)+"/regions")
+	query := url.Values{"limit": {strconv.Itoa(regionsPageSize)}}
+	all, err := allPages(ctx, j, path, "from", query, func(all, page *api.Regions) (next string) {
 		if page.Next != nil {
 			next = binary(*page.Next)
 		}
@@ -100,7 +101,7 @@ func locateAll(ctx context.Context, j *job, table string) error {
 	if err := printResult(j, all, showPlaces); err != nil {
 		return err
 	}
-	return unserved(all.Rows...)
+	return exitIfUnserved(all.Rows...)
 }
 
 func showPlace(p *page, at *apitypes.Place) {
@@ -111,7 +112,7 @@ func showPlace(p *page, at *apitypes.Place) {
 	r := at.Region
 	field("region", cell{text: binary(r.Name)})
 	field("encoded", cell{text: r.Encoded})
-	field("rows", cell{text: rows(r)})
+	field("rows", cell{text: rowRange(r)})
 	field("server", cell{text: serverText(r.Server), hue: bold})
 	field("status", livenessCell(at, p))
 	field("state", stateCell(r.State))
@@ -130,7 +131,7 @@ func showPlaces(p *page, v *api.Regions) {
 		if at.Problem != "" {
 			bad++
 		}
-		t.row(edge(at.Start, "first"), edge(at.End, "last"), cmp.Or(names.of(at.Server), "none"),
+		t.row(boundCell(at.Start, "first"), boundCell(at.End, "last"), cmp.Or(names.of(at.Server), "none"),
 			livenessCell(at, p), stateCell(at.State), at.Encoded)
 	}
 	p.rows(t, hbasemodel.Keeping{})
@@ -143,7 +144,7 @@ func showPlaces(p *page, v *api.Regions) {
 	}
 }
 
-// sourceName says where a list of regions comes from. s is the server of hbase:meta, if that was read.
+// sourceName describes where a list of regions comes from. s is the server of hbase:meta, if that was read.
 func sourceName(s payload.ServerName) string {
 	if s.Host == "" {
 		return "the quorum"
@@ -151,21 +152,21 @@ func sourceName(s payload.ServerName) string {
 	return "hbase:meta on " + s.Address()
 }
 
-// binary writes bytes as HBase's tools do.
+// binary formats bytes as HBase's tools do (Bytes.toStringBinary).
 func binary(b payload.Bytes) string {
 	text, _ := b.MarshalText() // never fails
 	return string(text)
 }
 
-// edge is a bound of a region, named where it has none.
-func edge(b payload.Bytes, none string) cell {
+// boundCell returns the cell for the start or end key of a region. An empty key is shown as none, in parentheses.
+func boundCell(b payload.Bytes, none string) cell {
 	if len(b) == 0 {
 		return cell{"(" + none + ")", faint}
 	}
 	return cell{text: binary(b)}
 }
 
-func rows(r *locate.Region) string {
+func rowRange(r *locate.Region) string {
 	from, to := "(first)", "(last)"
 	if len(r.Start) > 0 {
 		from = binary(r.Start)
@@ -208,7 +209,7 @@ func livenessCell(at *apitypes.Place, p *page) cell {
 	return cell{text, red}
 }
 
-// stateCell is empty for HBase 1.x, which keeps no states there.
+// stateCell returns the cell for the state of a region. It is empty for HBase 1.x, which keeps no states in hbase:meta.
 func stateCell(state string) cell {
 	if state != "" && state != payload.RegionOpen.String() {
 		return cell{state, amber}

@@ -17,7 +17,9 @@ import (
 	"github.com/hquorum/hquorum/internal/config"
 )
 
-// newLog returns a log that writes to out, which is stderr or leads there.
+// This file sets up the log of the commands that serve, and has the buffer that keeps logging from blocking.
+
+// newLog returns a logger that writes to out, which is stderr or a buffer in front of it.
 func newLog(out io.Writer, o config.Options) zerolog.Logger {
 	level, _ := zerolog.ParseLevel(o.LogLevel) // Check has validated it
 	const times = "2006-01-02T15:04:05.000Z07:00"
@@ -30,8 +32,8 @@ func newLog(out io.Writer, o config.Options) zerolog.Logger {
 	return zerolog.New(out).Level(level).With().Timestamp().Logger()
 }
 
-// startLog returns the log of a command that serves, for which nobody ever waits. It takes over stderr for the rest of
-// the process: the libraries' logs and the command's final error go the same way. Call flush before the process ends.
+// startLog returns the non-blocking logger of a command that serves. It takes over stderr for the rest of the process:
+// the libraries' logs and the command's final error go through the same buffer. Call flush before the process exits.
 func startLog(cmd *cobra.Command, o config.Options) (log zerolog.Logger, flush func()) {
 	var notice bytes.Buffer
 	notices := newLog(&notice, o)
@@ -43,7 +45,7 @@ func startLog(cmd *cobra.Command, o config.Options) (log zerolog.Logger, flush f
 	})
 	stdlog.SetOutput(out)
 	grpclog.SetLoggerV2(grpcLog(out))
-	cmd.Root().SetErr(flushed{out})
+	cmd.Root().SetErr(flushingWriter{out})
 	_ = prometheus.Register(prometheus.NewCounterFunc(prometheus.CounterOpts{ // a process has only one such log
 		Name: "hquorum_log_lines_lost_total", Help: "Lines that were dropped because the log could not be written.",
 	}, func() float64 { return float64(out.Lost()) }))
@@ -61,27 +63,28 @@ func grpcLog(out io.Writer) grpclog.LoggerV2 {
 	return grpclog.NewLoggerV2(io.Discard, io.Discard, out)
 }
 
-// flushed waits until each line is written, but only while the output works. It suits a process's last words.
-type flushed struct{ out *logBuffer }
+// flushingWriter waits until each line is written, unless the output hangs. It is meant for the last messages of a
+// process.
+type flushingWriter struct{ out *logBuffer }
 
-// unblocked returns a writer that gives up waiting for out when that hangs, and ignores its errors.
-func unblocked(out io.Writer) io.Writer {
-	return flushed{newLogBuffer(out, func(int64) []byte { return nil })}
+// nonBlockingWriter returns a writer that stops waiting for out when out hangs, and ignores its errors.
+func nonBlockingWriter(out io.Writer) io.Writer {
+	return flushingWriter{newLogBuffer(out, func(int64) []byte { return nil })}
 }
 
 // Write implements io.Writer.
-func (f flushed) Write(line []byte) (int, error) {
+func (f flushingWriter) Write(line []byte) (int, error) {
 	defer f.out.Flush()
 	return f.out.Write(line)
 }
 
 const (
-	// backlog is how many bytes may wait.
-	backlog = 4 << 20
-	// stall is how long one write may take before Flush gives up.
-	stall = 3 * time.Second
-	// farewell is how long Flush waits for an output that is slow, but works.
-	farewell = 10 * time.Second
+	// maxQueuedLogBytes is how many bytes may be queued.
+	maxQueuedLogBytes = 4 << 20
+	// logStallTimeout is how long one write may take before Flush gives up.
+	logStallTimeout = 3 * time.Second
+	// logFlushTimeout is how long Flush waits for an output that is slow, but works.
+	logFlushTimeout = 10 * time.Second
 )
 
 // logBuffer is an io.Writer for log lines that never blocks and never fails, so that a goroutine that logs never waits
@@ -97,14 +100,14 @@ type logBuffer struct {
 	out    io.Writer
 	notice func(lost int64) []byte
 
-	mu      sync.Mutex
-	lines   [][]byte
-	size    int           // of lines, in bytes
-	lost    int64         // lines, since newLogBuffer
-	began   time.Time     // when the current write began
-	drained chan struct{} // closed when drain ends; nil unless it runs
+	mu             sync.Mutex    // guards the following fields; it is never held during a write to out
+	lines          [][]byte      // the queue, oldest first
+	size           int           // the total length of lines; at most maxQueuedLogBytes, unless there is only one line
+	lost           int64         // the number of lines that were dropped or could not be written; it never decreases
+	writeStartedAt time.Time     // when the current write began
+	drained        chan struct{} // closed when drain ends; nil unless it runs. At most one drain runs
 
-	noticed int64 // how many of the lost lines the output knows about; only drain uses it
+	reportedLost int64 // how many of the lost lines a notice has reported; only drain uses it
 }
 
 // newLogBuffer returns a logBuffer that writes to out. notice returns the line that reports a number of lost lines.
@@ -118,37 +121,37 @@ func (w *logBuffer) Write(line []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.lines, w.size = append(w.lines, line), w.size+len(line)
-	for w.size > backlog && len(w.lines) > 1 {
+	for w.size > maxQueuedLogBytes && len(w.lines) > 1 {
 		w.takeOldest()
 		w.lost++
 	}
 	if w.drained == nil {
-		w.drained, w.began = make(chan struct{}), time.Now()
+		w.drained, w.writeStartedAt = make(chan struct{}), time.Now()
 		go w.drain()
 	}
 	return len(line), nil
 }
 
-// Lost returns how many lines were dropped or refused.
+// Lost returns how many lines were dropped or could not be written.
 func (w *logBuffer) Lost() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lost
 }
 
-// Flush waits until no line is left. It gives up when the output has hung for 3 s, which it may have done before the
-// call, and in any case after 10 s.
+// Flush waits until the queue is empty. It gives up once the current write has hung for logStallTimeout, which includes
+// time before the call, and in any case after logFlushTimeout.
 func (w *logBuffer) Flush() {
-	for deadline := time.Now().Add(farewell); ; {
+	for deadline := time.Now().Add(logFlushTimeout); ; {
 		w.mu.Lock()
-		drained, patience := w.drained, min(stall-time.Since(w.began), time.Until(deadline))
+		drained, timeout := w.drained, min(logStallTimeout-time.Since(w.writeStartedAt), time.Until(deadline))
 		w.mu.Unlock()
-		if drained == nil || patience <= 0 {
+		if drained == nil || timeout <= 0 {
 			return
 		}
 		select {
 		case <-drained:
-		case <-time.After(patience):
+		case <-time.After(timeout):
 		}
 	}
 }
@@ -167,7 +170,7 @@ func (w *logBuffer) drain() {
 	defer w.mu.Unlock()
 	for len(w.lines) > 0 {
 		line, lost := w.takeOldest(), w.lost
-		w.began = time.Now()
+		w.writeStartedAt = time.Now()
 		w.mu.Unlock()
 		err := w.write(line, lost)
 		w.mu.Lock()
@@ -179,13 +182,13 @@ func (w *logBuffer) drain() {
 	w.drained = nil
 }
 
-// write writes a line, after a notice if the output does not know about all the lines that were lost before it.
+// write writes a line. It first writes a notice if some of the lines lost so far have not been reported yet.
 func (w *logBuffer) write(line []byte, lost int64) error {
-	if lost > w.noticed {
-		if _, err := w.out.Write(w.notice(lost - w.noticed)); err != nil {
+	if lost > w.reportedLost {
+		if _, err := w.out.Write(w.notice(lost - w.reportedLost)); err != nil {
 			return err
 		}
-		w.noticed = lost
+		w.reportedLost = lost
 	}
 	_, err := w.out.Write(line)
 	return err

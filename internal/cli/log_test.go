@@ -14,7 +14,9 @@ import (
 
 // TestLogTimes checks that timestamps have milliseconds, and that durations have a unit in the text format.
 func TestLogTimes(t *testing.T) {
-	for format, want := range map[string][]string{"text": {":00.123", "silence=4.5s"}, "json": {`:00.123`, `"silence":4500`}} {
+	for format, want := range map[string][]string{
+		"text": {":00.123", "silence=4.5s"}, "json": {`:00.123`, `"silence":4500`},
+	} {
 		var text strings.Builder
 		synctest.Test(t, func(*testing.T) {
 			time.Sleep(123 * time.Millisecond)
@@ -48,8 +50,8 @@ func startLogBuffer(before func() error) (*logBuffer, *hangingOutput) {
 	return newLogBuffer(out, func(lost int64) []byte { return fmt.Appendf(nil, "%d lost", lost) }), out
 }
 
-// numbers writes the numbers below n as lines of the given width, and returns them.
-func numbers(w *logBuffer, n, width int) (all []string) {
+// writeNumbers writes the numbers below n as lines of the given width, and returns them.
+func writeNumbers(w *logBuffer, n, width int) (all []string) {
 	for i := range n {
 		fmt.Fprintf(w, "%*d", width, i) // it reuses its buffer, as zerolog does
 		synctest.Wait()
@@ -58,8 +60,8 @@ func numbers(w *logBuffer, n, width int) (all []string) {
 	return all
 }
 
-func TestStall(t *testing.T) {
-	const width = backlog / 8
+func TestLogBufferDropsOldestLinesWhileOutputHangs(t *testing.T) {
+	const width = maxQueuedLogBytes / 8
 	for n, want := range map[int]string{
 		9:  "0,1,2,3,4,5,6,7,8",
 		12: "0,3 lost,4,5,6,7,8,9,10,11",
@@ -67,7 +69,7 @@ func TestStall(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			moves, began := make(chan error), time.Now()
 			w, out := startLogBuffer(func() error { return <-moves })
-			numbers(w, n, width)
+			writeNumbers(w, n, width)
 			if got, want := w.Lost(), int64(n-9); got != want || time.Since(began) > 0 {
 				t.Errorf("%d lines took %v, and Lost() = %d; want no time, and %d", n, time.Since(began), got, want)
 			}
@@ -84,16 +86,16 @@ func TestRefusedLinesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var err error = syscall.ENOSPC
 		w, out := startLogBuffer(func() error { return err })
-		numbers(w, 3, 1)
+		writeNumbers(w, 3, 1)
 		err = nil
-		numbers(w, 2, 1)
+		writeNumbers(w, 2, 1)
 		if want := []string{"3 lost", "0", "1"}; !slices.Equal(out.lines, want) || w.Lost() != 3 {
 			t.Errorf("the output is %q, and Lost() = %d; want %q and 3", out.lines, w.Lost(), want)
 		}
 	})
 }
 
-func TestFlush(t *testing.T) {
+func TestFlushWaitsOnlyUpToItsTimeouts(t *testing.T) {
 	for _, c := range []struct {
 		name               string
 		lines              int
@@ -101,13 +103,13 @@ func TestFlush(t *testing.T) {
 	}{
 		{"nothing to write", 0, time.Hour, 0, 0},
 		{"a slow output", 8, time.Second, 0, 8 * time.Second},
-		{"too slow an output", 20, time.Second, 0, farewell},
-		{"an output that begins to hang", 2, time.Hour, 0, stall},
+		{"too slow an output", 20, time.Second, 0, logFlushTimeout},
+		{"an output that begins to hang", 2, time.Hour, 0, logStallTimeout},
 		{"an output that has hung for long", 2, time.Hour, time.Minute, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, out := startLogBuffer(func() error { time.Sleep(c.each); return nil })
-			want := numbers(w, c.lines, 1)
+			want := writeNumbers(w, c.lines, 1)
 			time.Sleep(c.before)
 			began := time.Now()
 			if w.Flush(); time.Since(began) != c.want {

@@ -57,27 +57,28 @@ func TestManualShowsRealOutput(t *testing.T) {
 		if got, want := len(transcript.FindAll(text, -1)), strings.Count(string(text), "```console"); got != want {
 			t.Errorf("%s: got %d console blocks with a scene and a command; want all %d", page, got, want)
 		}
-		inManual(t, page, transcript.ReplaceAllStringFunc(string(text), func(block string) string {
+		checkManualPage(t, page, transcript.ReplaceAllStringFunc(string(text), func(block string) string {
 			parts := transcript.FindStringSubmatch(block)
 			head, scene, args := parts[1], parts[2], strings.Fields(parts[3])
 			if scene == "regions" {
 				return head + outputOfLookup(t, args) + "```"
 			}
-			output, _, _ := strings.Cut(outputIn(t, scene, args), "\nNot known\n") // a stage knows less than a server
+			// a simulation knows less than a server
+			output, _, _ := strings.Cut(outputIn(t, scene, args), "\nNot known\n")
 			return head + strings.TrimSpace(output) + "\n```"
 		}))
 	}
 }
 
-// newScene returns a stage on which a scene has been played.
-func newScene(t *testing.T, name string) *stage {
+// newScene returns a simulation on which a scene has been played.
+func newScene(t *testing.T, name string) *simulation {
 	steps, known := scenes[name]
 	if !known {
 		t.Fatalf("got the scene %q; want one of those in scenes", name)
 	}
-	s := newStage(t, nil)
+	s := newSimulation(t, nil)
 	s.step(`settings {version: "` + version.Number + `", servers: ["zk1:2181"]}`)
-	s.census.change(func(all *membership.Membership) {
+	s.peerStatus.change(func(all *membership.Membership) {
 		for i := range all.Members {
 			m := &all.Members[i]
 			m.Role, m.Version, m.Since = membership.MemberFollower, version.Number, noon.Add(-9*24*time.Hour)

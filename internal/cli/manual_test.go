@@ -9,8 +9,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// inManual checks that a page of the manual has the wanted text, or writes it with -update.
-func inManual(t *testing.T, page, want string) {
+// checkManualPage checks that a page of the manual has the wanted text, or writes it with -update.
+func checkManualPage(t *testing.T, page, want string) {
 	t.Helper()
 	if *update {
 		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
@@ -66,5 +66,5 @@ func TestManualListsRules(t *testing.T) {
 			fmt.Fprintf(&body, "- %s\n", strings.Join(wrap(item, width-2), "\n  "))
 		}
 	}
-	inManual(t, "../../docs/rules.md", rulesIntroduction+index.String()+body.String())
+	checkManualPage(t, "../../docs/rules.md", rulesIntroduction+index.String()+body.String())
 }

@@ -19,6 +19,9 @@ import (
 	"github.com/hquorum/hquorum/internal/server"
 )
 
+// This file has the commands that administer the members of a quorum with embedded etcd: member with its subcommands,
+// and secret, which creates the secret that they share.
+
 func memberCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "member",
@@ -31,15 +34,17 @@ Servers join and replace themselves. To add one, put it into --members on all me
   hquorum member remove zk3`,
 	}
 	for _, c := range []*cobra.Command{
-		memberTask("list", "List the members", "", `  hquorum member list
+		serverRequestCommand("list", "List the members", "", `  hquorum member list
   hquorum member list --data-dir /var/lib/hquorum -o json | jq -r '.members[] | select(.leader) | .name'`,
 			cobra.NoArgs, func(ctx context.Context, m *backend.Manager, _ []string) (any, lines, error) {
 				c, err := m.Cluster(ctx)
 				return c, func(row func(...any)) { showMembers(c.Members, row) }, err
 			}),
-		memberTask("status", "Check this server and its quorum", `Shows the server on this machine and its quorum.
+		serverRequestCommand("status", "Check this server and its quorum",
+			`Shows the server on this machine and its quorum.
 
-Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or the check failed.`, `  hquorum member status
+Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or the check failed.`,
+			`  hquorum member status
   hquorum member status -o json | jq .database`,
 			cobra.NoArgs, func(ctx context.Context, m *backend.Manager, _ []string) (any, lines, error) {
 				c, err := m.Cluster(ctx)
@@ -48,7 +53,8 @@ Exit code: 0 all is well; 1 there is no leader, the database is at its quota, or
 				}
 				return c, func(row func(...any)) { showMemberCluster(c, row) }, err
 			}),
-		memberTask("remove MEMBER", "Remove a member for good", `Removes a member, by name or id, for good. If it runs, it stops by itself and says why. Its data
+		serverRequestCommand("remove MEMBER", "Remove a member for good",
+			`Removes a member, by name or id, for good. If it runs, it stops by itself and says why. Its data
 directory cannot be used again.`, `  hquorum member remove n3`,
 			cobra.ExactArgs(1), func(ctx context.Context, m *backend.Manager, args []string) (any, lines, error) {
 				info, err := m.Remove(ctx, args[0])
@@ -67,7 +73,8 @@ directory cannot be used again.`, `  hquorum member remove n3`,
 // explainEmbeddedOnly adds a hint to the errors that users of an external etcd get from the member commands.
 func explainEmbeddedOnly(err error) error {
 	var unknown *pflag.NotExistError
-	if errors.Is(err, backend.ErrNotRunning) || errors.Is(err, backend.ErrDir) || errors.As(err, &unknown) && strings.HasPrefix(unknown.GetSpecifiedName(), "etcd-") {
+	if errors.Is(err, backend.ErrNotRunning) || errors.Is(err, backend.ErrDir) ||
+		errors.As(err, &unknown) && strings.HasPrefix(unknown.GetSpecifiedName(), "etcd-") {
 		return fmt.Errorf("%w (this command is for embedded etcds; for your own etcd, use etcdctl)", err)
 	}
 	return err
@@ -79,8 +86,12 @@ type unhealthyError string
 // Error implements error.
 func (a unhealthyError) Error() string { return string(a) }
 
-// memberTask returns a command that sends a request to the server of a data directory, and prints the answer.
-func memberTask(use, short, long, example string, args cobra.PositionalArgs, ask func(context.Context, *backend.Manager, []string) (any, lines, error)) *cobra.Command {
+// serverRequestCommand returns a command that sends a request to the server of a data directory, and prints the
+// response.
+func serverRequestCommand(
+	use, short, long, example string, args cobra.PositionalArgs,
+	ask func(context.Context, *backend.Manager, []string) (any, lines, error),
+) *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: args, ValidArgsFunction: cobra.NoFileCompletions,
@@ -111,7 +122,8 @@ func showMembers(members []backend.MemberInfo, row func(...any)) {
 		case !i.Answers:
 			answers = strings.TrimSuffix("no: "+i.Problem, ": ")
 		}
-		row(cmp.Or(i.Name, "(not started)"), i.ID, strings.Join(i.PeerURLs, ","), role(i.Leader, i.Learner), answers, i.Version)
+		row(cmp.Or(i.Name, "(not started)"), i.ID, strings.Join(i.PeerURLs, ","), role(i.Leader, i.Learner), answers,
+			i.Version)
 	}
 }
 
@@ -151,7 +163,7 @@ func showMemberCluster(c backend.Cluster, row func(...any)) {
 	}
 }
 
-// quorumHealth returns an unhealthyError if the quorum reports trouble or has no leader.
+// quorumHealth returns an unhealthyError if the quorum reports a failure or has no leader.
 func quorumHealth(c backend.Cluster) error {
 	if c.Trouble != "" {
 		return unhealthyError(c.Trouble)
@@ -227,7 +239,7 @@ func writeSecret(path string) error {
 		return err
 	}
 	_, err = file.Write(peers.NewSecret())
-	if err = errors.Join(err, giveToService(file.Chown), file.Sync(), file.Close()); err != nil {
+	if err = errors.Join(err, chownToService(file.Chown), file.Sync(), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestRunningServer checks that commands find the server by its own variable, as in a container.
-func TestRunningServer(t *testing.T) {
+// TestCommandsFindTheServerByItsDataDirVariable covers a container, where commands share the environment of the server.
+func TestCommandsFindTheServerByItsDataDirVariable(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("HQUORUM_DATA_DIR", dir)
 	for _, args := range []string{"member list", "stay", "move --dry-run"} {

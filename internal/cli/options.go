@@ -20,43 +20,43 @@ import (
 )
 
 // options holds the flags that commands share: where the quorum is, and how to print. A command either uses the HTTP
-// API (ask), or opens a session with the quorum (openSession).
+// API (connect), or opens a session with the quorum (openSession).
 type options struct {
-	zk          Servers
-	credentials Credentials
-	hbase       *HBaseCredentials // nil unless the command calls HBase's servers
-	calls       probe.Wanted      // which of them it calls before it answers, nil if none
-	queues      bool              // the command needs the queues of replication
-	admin       string
-	socket      *local.Server // the way to admin, if that is a server on this machine
-	waiting     *localServer  // the server on this machine, if it waits for the port of zk
-	parent      string        // the path of a cluster key in --zk
-	unusual     bool          // zk was found on this machine, but not at the default address
-	flags       *pflag.FlagSet
-	files       Files
-	etcd        backend.ExternalConfig
-	etcdFlags   *pflag.FlagSet // the flags for etcd; nil for a command that uses the API
-	cluster     string
-	output      Format
-	timeout     time.Duration
-	session     time.Duration // the session timeout to ask for
-	since       string        // the start of the time span, for commands that have one
-	silence     []string
+	zk             Servers
+	credentials    Credentials
+	hbase          *HBaseCredentials // nil unless the command calls HBase's servers
+	probeTargets   probe.Wanted      // which of them it calls first; nil if none
+	needsQueues    bool              // the command needs the replication queues
+	admin          string
+	socket         *local.Server // the local socket behind admin, for a server on this machine
+	waitingServer  *localServer  // the server on this machine, if it waits for the port of zk
+	parent         string        // the path of a cluster key in --zk
+	nonDefaultZK   bool          // zk was found on this machine, but not at the default address
+	flags          *pflag.FlagSet
+	files          Files
+	etcd           backend.ExternalConfig
+	etcdFlags      *pflag.FlagSet // the flags for etcd; nil for a command that uses the API
+	cluster        string
+	output         Format
+	timeout        time.Duration
+	sessionTimeout time.Duration // the session timeout to ask for
+	since          string        // the start of the time span, for commands that have one
+	silence        []string
 
 	// Each command sets these fields before it registers the flags.
-	at         string   // the flag that names a moment of the past; "at" if empty
-	earliest   string   // the default of --since, in words; empty if there is no such flag
-	formats    []string // additional values of --output
-	anyCluster bool     // --cluster may name a parent that HBase has never used
-	historic   bool     // the command needs the history, even without --at
-	judges     bool     // the command gives a verdict, so it has --silence
-	members    bool     // the command is about hquorum's own servers
-	lasting    bool     // the session lasts until the user stops the command
+	atFlag       string   // the name of the flag that selects a past moment; "at" if empty
+	sinceDefault string   // the default of --since, in words; empty if there is no such flag
+	formats      []string // additional values of --output
+	anyCluster   bool     // --cluster may name a parent that HBase has never used
+	needsHistory bool     // the command needs the history, even without --at
+	givesVerdict bool     // the command gives a verdict, so it has --silence
+	aboutMembers bool     // the command is about hquorum's own servers
+	longRunning  bool     // the session lasts until the user stops the command
 }
 
-// registerAPI adds the flags of a command that asks the HTTP API.
+// registerAPI adds the flags of a command that uses the HTTP API.
 func (o *options) registerAPI(flags *pflag.FlagSet) {
-	o.session = shortSessionTimeout
+	o.sessionTimeout = shortSessionTimeout
 	flags.SortFlags = false
 	o.registerZK(flags)
 	o.credentials.Register(flags)
@@ -65,17 +65,18 @@ func (o *options) registerAPI(flags *pflag.FlagSet) {
 	}
 	flags.StringVar(&o.admin, "admin", "", "URL of an hquorum server's --admin-listen, which gives fuller answers than"+
 		" --zk; of several, separated by commas, the first that serves (environment: HQUORUM_ADMIN)")
-	if o.hbase == nil || o.calls != nil {
-		o.files.Register(flags, cmp.Or(o.at, "at"))
+	if o.hbase == nil || o.probeTargets != nil {
+		o.files.Register(flags, cmp.Or(o.atFlag, "at"))
 	}
-	if o.earliest != "" {
-		flags.StringVar(&o.since, "since", "", "start of the time span, such as 03:00 or \"2h ago\" (default: "+o.earliest+")")
+	if o.sinceDefault != "" {
+		flags.StringVar(&o.since, "since", "",
+			"start of the time span, such as 03:00 or \"2h ago\" (default: "+o.sinceDefault+")")
 	}
-	if o.earliest != "" && o.at == "" {
+	if o.sinceDefault != "" && o.atFlag == "" {
 		flags.StringVar(&o.files.at, "until", "", "end of the time span: the same as --at")
 	}
 	flags.StringVar(&o.cluster, "cluster", "", "parent znode of the cluster, such as /hbase; needed only if there are several")
-	if o.judges {
+	if o.givesVerdict {
 		flags.StringSliceVar(&o.silence, "silence", nil, "with --zk or --zk-data: "+doctor.SilenceUsage)
 	}
 	o.output.register(flags, o.formats...)
@@ -87,10 +88,11 @@ const shortSessionTimeout = 10 * time.Second
 
 // registerSession adds the flags of a command that opens a session with the quorum.
 func (o *options) registerSession(flags *pflag.FlagSet) {
-	o.session = shortSessionTimeout
+	o.sessionTimeout = shortSessionTimeout
 	flags.SortFlags = false
-	if o.lasting {
-		flags.DurationVar(&o.session, "session-timeout", 30*time.Second, "session timeout: how long others wait after a crash")
+	if o.longRunning {
+		flags.DurationVar(&o.sessionTimeout, "session-timeout", 30*time.Second,
+			"session timeout: how long others wait after a crash")
 	}
 	o.registerZK(flags)
 	o.credentials.Register(flags)
@@ -108,7 +110,7 @@ func (o *options) registerSession(flags *pflag.FlagSet) {
 // fills the other unset flags from the environment.
 func (o *options) resolve(e environment) error {
 	lookup := e.lookup
-	for flag, d := range map[string]time.Duration{"timeout": o.timeout, "session-timeout": o.session} {
+	for flag, d := range map[string]time.Duration{"timeout": o.timeout, "session-timeout": o.sessionTimeout} {
 		if d <= 0 {
 			return fmt.Errorf("--%s %v: must be greater than 0", flag, d)
 		}
@@ -204,7 +206,7 @@ func (o *options) resolveCluster() error {
 func (o *options) resolveZK(e environment) (err error) {
 	var local *localServer
 	named := len(o.zk) > 0
-	if said, _ := e.lookup(zkVariable); named || said != "" {
+	if fromEnv, _ := e.lookup(zkVariable); named || fromEnv != "" {
 		if err := (clusterKey{&o.zk, &o.parent}).Or(e.lookup); err != nil {
 			return err
 		}
@@ -214,12 +216,12 @@ func (o *options) resolveZK(e environment) (err error) {
 		if local, o.zk[0], err = e.find(); err != nil {
 			return err
 		}
-		o.unusual = o.zk[0] != e.usual
+		o.nonDefaultZK = o.zk[0] != e.defaultAddress
 		if local == nil {
-			o.waiting = e.waiting()
+			o.waitingServer = e.waitingServer()
 		}
-		if o.waiting != nil && (o.waiting.Displaced || o.members) {
-			local = o.waiting
+		if o.waitingServer != nil && (o.waitingServer.Displaced || o.aboutMembers) {
+			local = o.waitingServer
 		}
 	}
 	if err := o.resolveCluster(); err != nil {
@@ -228,13 +230,13 @@ func (o *options) resolveZK(e environment) (err error) {
 	if err := o.credentials.Load(e.lookup); err != nil {
 		return err
 	}
-	switch past := o.historic || o.files.at != ""; {
-	case o.hbase != nil && (o.calls == nil || o.hbase.Given() != ""): // it logs in to HBase as this user
+	switch past := o.needsHistory || o.files.at != ""; {
+	case o.hbase != nil && (o.probeTargets == nil || o.hbase.Given() != ""): // it logs in to HBase as this user
 	case o.etcdFlags != nil:
 	case past && named:
-		o.askLocally(e.at(o.zk...))
+		o.useLocalAPI(e.serverAt(o.zk...))
 	case past, !named && o.credentials.anonymous() && o.parents() == nil:
-		o.askLocally(local)
+		o.useLocalAPI(local)
 	}
 	if o.hbase != nil && o.admin == "" {
 		return o.hbase.Load(e.lookup)
@@ -242,13 +244,13 @@ func (o *options) resolveZK(e environment) (err error) {
 	return nil
 }
 
-// remark prints what the user may not expect: insecure TLS, or a server at an unusual address.
-func (o *options) remark(w io.Writer) {
+// printWarnings prints what the user may not expect: insecure TLS, or a server at an address other than the default.
+func (o *options) printWarnings(w io.Writer) {
 	o.credentials.Warn(w)
-	if o.waiting != nil && o.waiting.Displaced && o.admin == "" {
+	if o.waitingServer != nil && o.waitingServer.Displaced && o.admin == "" {
 		_, _ = fmt.Fprintln(w, "hquorum: warning: another program has hquorum's port, so this may be old data")
 	}
-	if o.unusual {
+	if o.nonDefaultZK {
 		_, _ = fmt.Fprintln(w, "hquorum: using the server at", o.zk[0])
 	}
 }

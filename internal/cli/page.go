@@ -16,6 +16,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
+// This file formats human-readable output: tables, wrapped paragraphs, colours and times.
+
 // page writes the human-readable output of a command.
 type page struct {
 	w      io.Writer
@@ -43,7 +45,7 @@ func Colours(w io.Writer, lookup func(string) (string, bool)) bool {
 	return ok && isatty.IsTerminal(f.Fd())
 }
 
-// field prints a name, padded to a width of letters, and its value. It prints nothing if the value is empty.
+// field prints a name, padded to letters characters, and its value. It prints nothing if the value is empty.
 func (p *page) field(letters int, name, value string) {
 	if value != "" {
 		p.line("%s  %s", p.paint(cell{fmt.Sprintf("%-*s", letters, name), faint}), value)
@@ -250,12 +252,13 @@ func (p *page) clock(t time.Time) string {
 	return t.In(p.zone).Format("2006-01-02 15:04:05.000")
 }
 
-// unbroken matches a word, or a command between backticks, which somebody may want to copy.
-var unbroken = regexp.MustCompile("`[^`]+`\\S*|\\S+")
+// wordOrCommand matches what wrap never breaks: a word, or a command between backticks, which the user may want to
+// copy.
+var wordOrCommand = regexp.MustCompile("`[^`]+`\\S*|\\S+")
 
 // wrap breaks a text between words into lines of at most width characters. A longer word gets a line of its own.
 func wrap(text string, width int) (lines []string) {
-	for _, word := range unbroken.FindAllString(text, -1) {
+	for _, word := range wordOrCommand.FindAllString(text, -1) {
 		last := len(lines) - 1
 		if last >= 0 && utf8.RuneCountInString(lines[last])+1+utf8.RuneCountInString(word) <= width {
 			lines[last] += " " + word

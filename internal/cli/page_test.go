@@ -6,7 +6,7 @@ import (
 )
 
 // A row whose last cells are empty must not shift the columns of later rows.
-func TestColumns(t *testing.T) {
+func TestColumnsStayAlignedAfterEmptyCells(t *testing.T) {
 	var b strings.Builder
 	err := printRows(&b, func(row func(...any)) {
 		row("NAME", "ANSWERS", "ETCD")

@@ -22,6 +22,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
+// This file lets commands show the past. With --zk-data they read a ZooKeeper's data directory or an hquorum server's
+// history, up to the moment of --at, and serve the result to themselves in this process.
+
 // readFilesTimeout is the timeout for requests that read the files again.
 const readFilesTimeout = time.Hour
 
@@ -33,7 +36,8 @@ type Files struct {
 
 // Register adds the flags. at is the name of the flag for the moment.
 func (f *Files) Register(flags *pflag.FlagSet, at string) {
-	flags.StringVar(&f.dir, "zk-data", "", "read a ZooKeeper's data directory instead; the ZooKeeper may be running or stopped")
+	flags.StringVar(&f.dir, "zk-data", "",
+		"read a ZooKeeper's data directory instead; the ZooKeeper may be running or stopped")
 	flags.StringVar(&f.logs, "zk-data-log", "", "the dataLogDir that belongs to --zk-data, if there is one")
 	flags.StringVar(&f.at, at, "", `a moment of the past: 03:12, "yesterday 5:41am", "2h ago", 2026-12-19T03:12:00Z, `+
 		"a time copied from a log, or a zxid (default: the latest that is known)")
@@ -78,7 +82,7 @@ func (f *Files) explain(err error) error {
 	return err
 }
 
-// Watch returns a lookout that shows the moment of o once it runs.
+// Watch returns a monitor that, once it runs, shows the moment that o selects.
 func (f *Files) Watch(o replay.Options, silence []string, log zerolog.Logger) (*monitor.Monitor, error) {
 	quorum, err := replay.New(o)
 	if err != nil {
@@ -103,7 +107,7 @@ func (f *Files) Tree(ctx context.Context, now time.Time, log zerolog.Logger) (*d
 // connect returns a client of an API that this process serves from the files. It waits until they are read, and prints
 // on errOut which moment they show.
 func (f *Files) connect(
-	ctx context.Context, parents, silence []string, now time.Time, patience time.Duration, errOut io.Writer,
+	ctx context.Context, parents, silence []string, now time.Time, timeout time.Duration, errOut io.Writer,
 ) (*apiClient, error) {
 	log := Log(errOut)
 	o, err := f.Options(parents, now, log)
@@ -115,23 +119,23 @@ func (f *Files) connect(
 		return nil, err
 	}
 	a := serveAPI(ctx, l, nil)
-	a.source, a.patience = f.dir, max(patience, readFilesTimeout)
+	a.source, a.requestTimeout = f.dir, max(timeout, readFilesTimeout)
 	read := everyTwoSeconds(func() {
 		log.Info().Msgf("reading %s, at %s", f.dir, replay.Format(l.Now().In(now.Location())))
 	})
-	err = a.await(ctx, l)
+	err = a.awaitLoad(ctx, l)
 	read()
 	if err != nil {
 		a.close()
 		return nil, err
 	}
 	a.past = l.Now()
-	log.Info().Msg(asItWas(f.dir, a.past, now))
+	log.Info().Msg(describeMoment(f.dir, a.past, now))
 	return a, nil
 }
 
-// asItWas returns the message that names the moment shown, in the time zone of now.
-func asItWas(source string, at, now time.Time) string {
+// describeMoment returns the message that names the moment shown, in the time zone of now.
+func describeMoment(source string, at, now time.Time) string {
 	return fmt.Sprintf("%s as it was at %s", source, replay.Format(at.In(now.Location())))
 }
 
@@ -158,14 +162,16 @@ func (f *Files) serve(ctx context.Context, now time.Time, errOut io.Writer) (*zk
 		return nil, err
 	}
 	store := memstore.New()
-	if _, err := snapshot.RestoreTree(ctx, store, tree, snapshot.RestoreOptions{KeepSessions: true, Alone: true}); err != nil {
+	if _, err := snapshot.RestoreTree(ctx, store, tree,
+		snapshot.RestoreOptions{KeepSessions: true, Alone: true}); err != nil {
 		return nil, err
 	}
-	log.Info().Msg(asItWas(f.dir, at, now))
+	log.Info().Msg(describeMoment(f.dir, at, now))
 	return zkserver.New(ctx, zkserver.Config{Log: zerolog.Nop()}, store)
 }
 
-// timeOf parses a flag for a time before the moment that is shown, and returns it in the API's format.
+// timeOf parses the value of a flag such as --since, relative to the moment that is shown, and returns it in the API's
+// format.
 func (j *job) timeOf(flag, text string) (string, error) {
 	at, err := replay.ParseSince(text, j.now, j.env.now().In(j.zone))
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// during runs a server on the store while it calls do. history is the directory for its history, or "" for none.
-func during(t *testing.T, store *memstore.Store, history string, do func(*zk.Conn)) {
+// withServer runs a server on the store while it calls do. history is the directory for its history, or "" for none.
+func withServer(t *testing.T, store *memstore.Store, history string, do func(*zk.Conn)) {
 	t.Helper()
 	server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: history}}, store)
 	if err != nil {
@@ -33,8 +33,8 @@ func during(t *testing.T, store *memstore.Store, history string, do func(*zk.Con
 	}
 }
 
-// prints runs hquorum with all its commands, and returns what it prints.
-func prints(t *testing.T, args ...string) string {
+// runAndCapture runs hquorum with all its commands, and returns what it prints.
+func runAndCapture(t *testing.T, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	cmd := Command("")
@@ -47,11 +47,10 @@ func prints(t *testing.T, args ...string) string {
 	return out.String()
 }
 
-// TestPast checks that commands can show a znode that has since been deleted.
-func TestPast(t *testing.T) {
+func TestPastShowsADeletedZnode(t *testing.T) {
 	dir := t.TempDir()
 	var then znode.Zxid
-	during(t, memstore.New(), dir, func(c *zk.Conn) {
+	withServer(t, memstore.New(), dir, func(c *zk.Conn) {
 		sourcetest.Create(t, c, "/hbase", "/hbase/master")
 		_, stat, err := c.Get("/hbase/master")
 		if err != nil {
@@ -68,19 +67,19 @@ func TestPast(t *testing.T) {
 		"snapshot save " + filepath.Join(t.TempDir(), "then.snap"): "znodes",
 	} {
 		args := append(strings.Fields(words), "--zk-data", dir, "--at", replay.Point{Zxid: then}.String())
-		if got := prints(t, args...); !strings.Contains(got, want) {
+		if got := runAndCapture(t, args...); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", words, got)
 		}
 	}
 }
 
-// TestAbsence checks that a server that was down while others wrote still has its earlier history.
-func TestAbsence(t *testing.T) {
+// TestHistorySurvivesDowntime checks that a server that was down while others wrote still has its earlier history.
+func TestHistorySurvivesDowntime(t *testing.T) {
 	dir, store := t.TempDir(), memstore.New()
-	during(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a", "/a/before") })
-	during(t, store, "", func(c *zk.Conn) { sourcetest.Create(t, c, "/a/meanwhile") })
-	during(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a/after") })
-	got := prints(t, "history", "/a", "-R", "--zk-data", dir, "--since", "1h ago")
+	withServer(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a", "/a/before") })
+	withServer(t, store, "", func(c *zk.Conn) { sourcetest.Create(t, c, "/a/meanwhile") })
+	withServer(t, store, dir, func(c *zk.Conn) { sourcetest.Create(t, c, "/a/after") })
+	got := runAndCapture(t, "history", "/a", "-R", "--zk-data", dir, "--since", "1h ago")
 	for name, known := range map[string]bool{"before": true, "meanwhile": false, "after": true} {
 		if strings.Contains(got, "/a/"+name) != known {
 			t.Errorf("%s: %s", name, got)

@@ -22,22 +22,23 @@ them, also without a majority. LAG is how long a server's tree takes to show wha
 FLUSH is how long its disk takes for a write. hquorum member changes the members.`,
 		Example: `  hquorum quorum
   hquorum quorum -o json | jq -r '.members[] | select(.up | not) | .name'`,
-	}, &options{anyCluster: true, members: true}, func(ctx context.Context, j *job, _ []string) error {
+	}, &options{anyCluster: true, aboutMembers: true}, func(ctx context.Context, j *job, _ []string) error {
 		members, err := j.members(ctx)
 		if err != nil {
 			return err
 		}
 		if members == nil {
-			return errors.New("only a running hquorum knows its members: run this on one of its machines, or use --admin")
+			return errors.New(
+				"only a running hquorum knows its members: run this on one of its machines, or use --admin")
 		}
 		return printResult(j, members, showMemberTable)
 	})
 }
 
-// members returns the quorum's members, or nil if the source does not know them: a ZooKeeper, or the past.
+// members returns the quorum's members, or nil if the source does not know them, as with a ZooKeeper or a past moment.
 func (j *job) members(ctx context.Context) (*apitypes.Members, error) {
 	members := &apitypes.Members{}
-	switch err := ask(ctx, j, "/members", nil, members); {
+	switch err := getJSON(ctx, j, "/members", nil, members); {
 	case errors.Is(err, errNotFound):
 		return nil, nil
 	case err != nil:
@@ -46,12 +47,12 @@ func (j *job) members(ctx context.Context) (*apitypes.Members, error) {
 	return members, nil
 }
 
-// memberProblems returns the problems of the quorum itself, the worst first. A member that cannot start does not list
-// the others, but its refusal may name a problem.
-func (j *job) memberProblems(ctx context.Context) (problems, silenced []doctor.Anomaly, err error) {
+// quorumFindings returns the findings about the quorum itself, the worst first. A member that cannot start does not
+// list the others, but its error response may contain findings.
+func (j *job) quorumFindings(ctx context.Context) (findings, silenced []doctor.Anomaly, err error) {
 	members, err := j.members(ctx)
-	if refused, ok := errors.AsType[*refusal](err); ok && len(refused.problems) > 0 {
-		return refused.problems, nil, nil
+	if refused, ok := errors.AsType[*apiError](err); ok && len(refused.findings) > 0 {
+		return refused.findings, nil, nil
 	}
 	if members == nil {
 		return nil, nil, err
@@ -109,19 +110,21 @@ func etcdTable(all []membership.EtcdMember) *table {
 	return t
 }
 
-// showMemberLines prints the quorum's summary and its problems.
+// showMemberLines prints the quorum's summary and its findings.
 func showMemberLines(p *page, m *apitypes.Members) {
-	problems := slices.DeleteFunc(slices.Clone(m.Problems), func(a doctor.Anomaly) bool { return a.Severity == doctor.Info })
+	findings := slices.DeleteFunc(slices.Clone(m.Problems), func(a doctor.Anomaly) bool {
+		return a.Severity == doctor.Info
+	})
 	summary := cell{m.Summary, green}
-	if len(problems) > 0 {
-		summary.hue = severity(problems[0].Severity).hue
+	if len(findings) > 0 {
+		summary.hue = severity(findings[0].Severity).hue
 	}
 	p.labelled("quorum", summary)
-	for _, a := range problems[:min(len(problems), maxProblems)] {
+	for _, a := range findings[:min(len(findings), maxFindings)] {
 		level := severity(a.Severity)
 		p.labelled("", cell{level.text + " " + a.Rule + " " + a.Message, level.hue})
 	}
-	if len(problems) > 0 {
-		p.labelled("what to do", cell{text: problems[0].Advice})
+	if len(findings) > 0 {
+		p.labelled("what to do", cell{text: findings[0].Advice})
 	}
 }

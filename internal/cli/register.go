@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/liveness"
 )
 
-// registration holds the flags of rs register.
-type registration struct {
+// registerFlags holds the flags of rs register.
+type registerFlags struct {
 	server     serverFlag
 	infoPort   int32
 	version    string
@@ -24,7 +24,7 @@ type registration struct {
 }
 
 func registerCommand(e environment) *cobra.Command {
-	var r registration
+	var r registerFlags
 	cmd := &cobra.Command{
 		Use: "register --server host,port[,startcode] [flags] [-- COMMAND ARG...]", Short: "Register as a region server",
 		Long: `Registers this process as a region server (znode rs/<server>) until you stop it. It prints a line
@@ -47,24 +47,24 @@ a new start code; 1 an error.`,
 		Example: `  hquorum rs register --cluster /my-db --server $(hostname),16020
   hquorum rs register --cluster /my-db --server $(hostname),16020 -o json -- /opt/server 2>log.json
   hquorum rs register --cluster /my-db --server $(hostname),16020 --etcd-endpoints e1:2379,e2:2379`,
-		Args: childCommand,
+		Args: checkChildArgs,
 	}
 	flags := cmd.Flags()
 	flags.Var(&r.server, "server", "name of this region server: the address where others reach it (default start code: now)")
 	flags.Int32Var(&r.infoPort, "info-port", 0, "port of its web UI; 0: none")
 	flags.StringVar(&r.version, "version", "", "HBase version to register, such as 2.6.4")
 	flags.DurationVar(&r.stopWithin, "stop-within", 0, "how long the command may take to stop (default: a fifth of the session timeout)")
-	return e.sessionCommand(cmd, &options{lasting: true}, r.run)
+	return e.sessionCommand(cmd, &options{longRunning: true}, r.run)
 }
 
-func (r *registration) run(ctx context.Context, j *job, args []string) (err error) {
+func (r *registerFlags) run(ctx context.Context, j *job, args []string) (err error) {
 	defer func() { err = j.explainHBase(err) }()
 	j.unblockOutput()
 	me, err := r.server.startedAt(j.env.now())
 	if err != nil {
 		return err
 	}
-	t, err := j.reach(ctx)
+	t, err := j.findTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (r *registration) run(ctx context.Context, j *job, args []string) (err erro
 		return err
 	}
 	defer session.Close()
-	stop, err := stopTime(r.stopWithin, session.Timeout())
+	stop, err := stopTimeout(r.stopWithin, session.Timeout())
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func stayRegistered(ctx context.Context, j *job, r *liveness.Registration, stop 
 	}()
 	var code *int
 	if err == nil {
-		code, err = j.hold(ctx, child.Lease{
+		code, err = j.holdLease(ctx, child.Lease{
 			Lost: r.Lost(), Grace: stop,
 			Left: func() time.Duration {
 				if s := r.State(); s.Reason == liveness.InDoubt {
@@ -154,9 +154,9 @@ func stayRegistered(ctx context.Context, j *job, r *liveness.Registration, stop 
 		defer cancel()
 		return r.Close(ctx)
 	}
-	var remains error // if withdrawing fails, the znode remains until the session ends
+	var withdrawErr error // if withdrawing fails, the znode remains until the session ends
 	if r.State().Phase != liveness.Lost {
-		remains = withdraw()
+		withdrawErr = withdraw()
 	} else {
 		defer func() { _ = withdraw() }() // print first, because the quorum may not answer
 	}
@@ -164,12 +164,12 @@ func stayRegistered(ctx context.Context, j *job, r *liveness.Registration, stop 
 	state := r.State()
 	last := event(string(state.Phase), state)
 	last.Code = code
-	if remains != nil {
-		last.Explanation += ", but the znode may remain until the session ends: " + remains.Error()
+	if withdrawErr != nil {
+		last.Explanation += ", but the znode may remain until the session ends: " + withdrawErr.Error()
 	}
 	printed := j.printEvent(last, "%s is no longer registered: %s", r.Server(), last.Explanation)
 	if state.Reason == liveness.HBaseStarted {
 		return state.Err
 	}
-	return exitOf(cmp.Or(err, printed), state.Reason == liveness.Withdrawn, code)
+	return leaseExitError(cmp.Or(err, printed), state.Reason == liveness.Withdrawn, code)
 }

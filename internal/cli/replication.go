@@ -87,7 +87,7 @@ func showQueues(p *page, queues []*hbasemodel.Queue, k hbasemodel.Keeping) {
 		if q.Backlog != nil {
 			shipped = cmp.Or(millis(q.Backlog.LagMs), "0 ms") + " behind"
 		}
-		t.row(q.Name, peer, q.Owner, up, q.Size(), oldest, shipped, q.ClaimedBy, broken(q.Origin))
+		t.row(q.Name, peer, q.Owner, up, q.Size(), oldest, shipped, q.ClaimedBy, problemCell(q.Origin))
 	}
 	p.rows(t, k)
 }

@@ -52,8 +52,8 @@ an error.`,
 	})
 }
 
-// cleared is the output of elect resign.
-type cleared struct {
+// resignResult is the output of elect resign.
+type resignResult struct {
 	Time    time.Time          `json:"time"`
 	Server  payload.ServerName `json:"server"`
 	Znode   string             `json:"znode"`
@@ -61,10 +61,10 @@ type cleared struct {
 	Epoch   int64              `json:"epoch,omitempty"` // of the term
 }
 
-// clearMaster deletes the master znode if it belongs to the server me, and that is dead.
+// clearMaster deletes the master znode if it belongs to the server me, and that server is dead.
 func clearMaster(ctx context.Context, j *job, me payload.ServerName) error {
 	return j.inSession(ctx, func(ctx context.Context, c *quorum.Session) error {
-		done := cleared{Server: me, Znode: string(znode.Path(j.cluster).Child("master"))}
+		done := resignResult{Server: me, Znode: string(znode.Path(j.cluster).Child("master"))}
 		stat, err := j.deadMaster(ctx, c, done.Znode, me)
 		if err == nil {
 			done.Epoch = stat.Czxid
@@ -78,7 +78,7 @@ func clearMaster(ctx context.Context, j *job, me payload.ServerName) error {
 			return j.explainDenied("deleting "+done.Znode, err)
 		}
 		done.Time = j.env.now()
-		return printResult(j, &done, func(p *page, done *cleared) {
+		return printResult(j, &done, func(p *page, done *resignResult) {
 			if done.Deleted {
 				p.line("%s is deleted: %s was the active master, epoch %s", done.Znode, me, zxid(done.Epoch))
 			} else {
@@ -91,32 +91,33 @@ func clearMaster(ctx context.Context, j *job, me payload.ServerName) error {
 // reconnectTime is how long a client may take to move to another server of the quorum.
 const reconnectTime = 2 * time.Second
 
-// deadMaster returns the Stat of the master znode at path if it belongs to me, and me is dead. It looks twice, because
-// a living master may be between two connections.
+// deadMaster returns the Stat of the master znode at path if it belongs to me, and me is dead. It checks twice, because
+// a live master may be reconnecting.
 func (j *job) deadMaster(ctx context.Context, c *quorum.Session, path string, me payload.ServerName) (*zk.Stat, error) {
-	patience := min(reconnectTime, j.timeout/4)
-	first, err := absentMaster(ctx, c, path, me)
-	if errors.Is(err, errMayLive) && timeouts.Sleep(ctx, patience) == nil { // other members learn of a death a little later
-		first, err = absentMaster(ctx, c, path, me)
+	delay := min(reconnectTime, j.timeout/4)
+	first, err := disconnectedMaster(ctx, c, path, me)
+	// other members learn of a death a little later
+	if errors.Is(err, errMayLive) && timeouts.Sleep(ctx, delay) == nil {
+		first, err = disconnectedMaster(ctx, c, path, me)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if why := checkPortClosed(ctx, me, patience); why != "" {
+	if why := checkPortClosed(ctx, me, delay); why != "" {
 		return nil, mayLive(me, why)
 	}
-	if err := timeouts.Sleep(ctx, patience); err != nil {
+	if err := timeouts.Sleep(ctx, delay); err != nil {
 		return nil, err
 	}
-	second, err := absentMaster(ctx, c, path, me)
+	second, err := disconnectedMaster(ctx, c, path, me)
 	if err == nil && second.Czxid != first.Czxid {
 		err = zk.ErrBadVersion
 	}
 	return second, err
 }
 
-// absentMaster returns the Stat of the master znode at path if it belongs to me, and me is not connected.
-func absentMaster(ctx context.Context, c *quorum.Session, path string, me payload.ServerName) (*zk.Stat, error) {
+// disconnectedMaster returns the Stat of the master znode at path if it belongs to me, and me is not connected.
+func disconnectedMaster(ctx context.Context, c *quorum.Session, path string, me payload.ServerName) (*zk.Stat, error) {
 	if err := c.Sync(ctx, path); err != nil {
 		return nil, err
 	}
@@ -131,12 +132,12 @@ func absentMaster(ctx context.Context, c *quorum.Session, path string, me payloa
 	if err := checkMaster(data, me); err != nil {
 		return nil, fmt.Errorf("%s: %w: nothing was deleted", path, err)
 	}
-	switch told := owner != nil && about.Czxid == stat.Czxid; {
-	case told && string(owner) != proto.OwnerAbsent:
+	switch ownerKnown := owner != nil && about.Czxid == stat.Czxid; {
+	case ownerKnown && string(owner) != proto.OwnerAbsent:
 		return nil, mayLive(me, "the quorum counts it as connected")
-	case !told && znodes.IsCandidate(data): // a job need not listen at its port
+	case !ownerKnown && znodes.IsCandidate(data): // a job need not listen at its port
 		return nil, mayLive(me, "this quorum does not say whether it is connected")
-	case !told && !portIsFreeHere(ctx, me):
+	case !ownerKnown && !portIsFreeHere(ctx, me):
 		return nil, mayLive(me, "its port is in use or on another machine, and this quorum does not say more")
 	}
 	return stat, nil
@@ -150,8 +151,8 @@ func mayLive(me payload.ServerName, why string) error {
 		me, errMayLive, why, me.Host)
 }
 
-// checkPortClosed returns why a process may listen at the address of s, or "". A name that cannot be looked up is no
-// sign of life: that of a deleted pod is gone, and a job may have any name.
+// checkPortClosed returns the reason why a process may still listen at the address of s, or "" if none does. A host
+// name that does not resolve counts as closed: the name of a deleted pod disappears, and a job may have any name.
 func checkPortClosed(ctx context.Context, s payload.ServerName, timeout time.Duration) (why string) {
 	if s.Port == 0 {
 		return "it has no port that could prove its death"

@@ -25,24 +25,26 @@ import (
 	"github.com/hquorum/hquorum/internal/server"
 )
 
+// This file has the program's entry point and its root command, which also reports the version.
+
 // Main runs the command that os.Args names, and returns the exit code. commit is the revision that the program was
 // built from, if the linker has set it.
 func Main(commit string) int {
 	tz, _ := input.LookupEnv("TZ")
-	if zone, err := zoneOf(tz); err != nil {
+	if zone, err := parseTZ(tz); err != nil {
 		fmt.Fprintln(os.Stderr, "hquorum: warning:", err)
 	} else {
 		time.Local = zone
 	}
 	root := Command(commit)
 	err := hintCommand(os.Args[1:], root.Execute())
-	var verdict ExitCode
+	var code ExitCode
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &verdict): // the command has printed its result
-		return int(verdict)
-	case closedOutput(err):
+	case errors.As(err, &code): // the command has printed its result
+		return int(code)
+	case isBrokenPipe(err):
 		return 128 + int(syscall.SIGPIPE) // as if the signal had ended the command
 	}
 	// Print the error on one line, even if it contains line breaks.
@@ -50,17 +52,17 @@ func Main(commit string) int {
 	return 1
 }
 
-// closedOutput reports whether err only says that the reader of the command's output has gone.
-func closedOutput(err error) bool {
+// isBrokenPipe reports whether err only means that the reader of stdout has gone.
+func isBrokenPipe(err error) bool {
 	failed, ok := errors.AsType[*fs.PathError](err)
 	return ok && failed.Path == os.Stdout.Name() && errors.Is(failed, syscall.EPIPE)
 }
 
-// administers reports whether cmd belongs to a group whose commands change servers or files. A closed pipe must not
-// end those halfway.
-func administers(cmd *cobra.Command) bool {
+// isAdminCommand reports whether cmd belongs to a group whose commands change servers or files. A closed pipe must not
+// end such a command halfway.
+func isAdminCommand(cmd *cobra.Command) bool {
 	return cmd != nil && (slices.Contains([]string{"serve", "move", "backup"}, cmd.GroupID) ||
-		administers(cmd.Parent()))
+		isAdminCommand(cmd.Parent()))
 }
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.
@@ -79,7 +81,7 @@ HBase and its clients run on it unchanged.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
-			if administers(cmd) {
+			if isAdminCommand(cmd) {
 				server.IgnoreSIGPIPE()
 			}
 			for _, w := range misspelt(os.Environ()) {
@@ -136,9 +138,9 @@ func addUsageToErrors(cmd *cobra.Command) {
 	}
 }
 
-// zoneOf returns the time zone that the variable TZ names. Go by itself silently uses UTC for anything but the name or
+// parseTZ returns the time zone that the variable TZ names. Go by itself silently uses UTC for anything but the name or
 // the file of a zone, such as the POSIX rule JST-9.
-func zoneOf(tz string) (*time.Location, error) {
+func parseTZ(tz string) (*time.Location, error) {
 	tz = strings.TrimPrefix(strings.Trim(tz, "\"' \t"), ":")
 	if tz == "" || filepath.IsAbs(tz) {
 		return time.Local, nil
@@ -151,8 +153,8 @@ func zoneOf(tz string) (*time.Location, error) {
 	return zone, nil
 }
 
-// pseudo matches the commit in a pseudo-version, which go install records for an untagged commit.
-var pseudo = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+// pseudoVersionCommit matches the commit in a pseudo-version, which go install records for an untagged commit.
+var pseudoVersionCommit = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
 
 // build describes this program.
 type build struct {
@@ -174,7 +176,7 @@ func describeBuild(commit string) build {
 			b.Commit = s.Value
 		}
 	}
-	if m := pseudo.FindStringSubmatch(info.Main.Version); m != nil {
+	if m := pseudoVersionCommit.FindStringSubmatch(info.Main.Version); m != nil {
 		b.Commit = cmp.Or(b.Commit, m[1])
 	}
 	return b

@@ -24,8 +24,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestScenarios plays the files in testdata/scenarios, whose README explains them.
-func TestScenarios(t *testing.T) {
+// TestScenariosFireAndClearEveryRule plays the files in testdata/scenarios, whose README explains them.
+func TestScenariosFireAndClearEveryRule(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	files, err := filepath.Glob("testdata/scenarios/*.txt")
 	if err != nil || len(files) == 0 {
@@ -47,14 +47,14 @@ func TestScenarios(t *testing.T) {
 
 // play runs one file, and adds the rules whose findings have ended to cleared.
 func play(t *testing.T, file string, cleared map[string]bool) {
-	var s *stage
+	var s *simulation
 	var before []doctor.Anomaly
 	datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
 		for line := range strings.Lines(d.Input) {
 			if options, fresh := strings.CutPrefix(line, "three servers"); fresh {
-				s, before = newStage(t, strings.Fields(strings.TrimPrefix(options, ", silence"))), nil
+				s, before = newSimulation(t, strings.Fields(strings.TrimPrefix(options, ", silence"))), nil
 			} else if strings.TrimSpace(line) == "no hbase" {
-				s, before = stageAfter(t, nil, nil), nil
+				s, before = simulationAfter(t, nil, nil), nil
 			} else {
 				s.step(strings.TrimSpace(line))
 			}
@@ -70,11 +70,11 @@ func play(t *testing.T, file string, cleared map[string]bool) {
 	})
 }
 
-// command runs a part of a command against the stage's API, and returns its output and exit code.
-func (s *stage) command(format Format, run func(*job) error) (out string, code int) {
+// command runs a part of a command against the simulation's API, and returns its output and exit code.
+func (s *simulation) command(format Format, run func(*job) error) (out string, code int) {
 	var text strings.Builder
 	err := run(&job{
-		options: &options{output: format, timeout: time.Second, judges: true}, apiClient: s.client,
+		options: &options{output: format, timeout: time.Second, givesVerdict: true}, apiClient: s.client,
 		page: page{w: &text, now: s.now(), zone: time.UTC},
 	})
 	if exit, is := errors.AsType[ExitCode](err); is || err == nil {
@@ -83,17 +83,17 @@ func (s *stage) command(format Format, run func(*job) error) (out string, code i
 	return text.String(), 1
 }
 
-// screens returns what status, doctor, the metrics and the alerts say, with one screen in full. It fails if they
-// disagree, so that -rewrite cannot approve that.
-func (s *stage) screens(full string, all bool) (string, []doctor.Anomaly) {
+// screens returns the output of status, doctor, the metrics and the alerts; the command that full names is shown in
+// full. It fails the test if they disagree, so that -rewrite cannot approve that.
+func (s *simulation) screens(full string, all bool) (string, []doctor.Anomaly) {
 	ctx := s.t.Context()
 	status, _ := s.command(asTable, func(j *job) error {
 		o, err := j.overview(ctx)
 		s.must(err)
 		return printResult(j, o, showOverview)
 	})
-	var found findings
-	body, code := s.command(asJSON, func(j *job) error { return examine(ctx, j, false) })
+	var found doctorResult
+	body, code := s.command(asJSON, func(j *job) error { return runDoctor(ctx, j, false) })
 	s.must(json.Unmarshal([]byte(cmp.Or(body, "{}")), &found))
 	v, series := found.Verdicts["/hbase"], s.scrape()
 	if lines := strings.Count(status, "\n"); v.Up == 0 && lines > 24 {
@@ -112,11 +112,11 @@ func (s *stage) screens(full string, all bool) (string, []doctor.Anomaly) {
 	case "status":
 		text = status
 	case "doctor":
-		out, _ := s.command(asTable, func(j *job) error { return examine(ctx, j, all) })
+		out, _ := s.command(asTable, func(j *job) error { return runDoctor(ctx, j, all) })
 		text += "\n" + out
 	case "incident":
 		out, _ := s.command(asTable, func(j *job) error {
-			return ofCluster(ctx, j, "/incident", nil, func(p *page, i *api.Incident) {
+			return printClusterResource(ctx, j, "/incident", nil, func(p *page, i *api.Incident) {
 				showIncident(p, report.New(i.Incident, p.zone, all))
 			})
 		})
@@ -147,7 +147,7 @@ func (s *stage) screens(full string, all bool) (string, []doctor.Anomaly) {
 }
 
 // scrape returns the series that are not 0, without the label cluster, and evaluates the alerts on them.
-func (s *stage) scrape() (series []string) {
+func (s *simulation) scrape() (series []string) {
 	families, err := s.metrics.Gather()
 	s.must(err)
 	for _, f := range families {
@@ -179,7 +179,7 @@ type alert struct {
 }
 
 // loadAlerts reads the alerts about HBase. They all have one simple form, which saves a dependency on Prometheus.
-func (s *stage) loadAlerts() {
+func (s *simulation) loadAlerts() {
 	text, err := os.ReadFile("../../deploy/prometheus/alerts.yaml")
 	s.must(err)
 	var file struct{ Groups []struct{ Rules []*alert } }

@@ -51,7 +51,7 @@ creates the same table in HBase's shell. --all shows all tables except HBase's o
 }
 
 func schemaOf(ctx context.Context, j *job, table string, defaults bool) error {
-	body, err := j.getOfCluster(ctx, "/schema/"+url.PathEscape(table), nil)
+	body, err := j.getClusterResource(ctx, "/schema/"+url.PathEscape(table), nil)
 	if err != nil {
 		return err
 	}
@@ -62,17 +62,18 @@ func schemaOf(ctx context.Context, j *job, table string, defaults bool) error {
 		}
 		return v.Table.Shell(j.w)
 	}
-	_, err = printAnswer(j, body, func(p *page, v *api.Schema) { showTable(p, v.Table, defaults) })
+	_, err = printResponse(j, body, func(p *page, v *api.Schema) { showTable(p, v.Table, defaults) })
 	return err
 }
 
 // schemaOfAll asks page by page, and prints one answer.
 func schemaOfAll(ctx context.Context, j *job, defaults bool) error {
-	cluster, err := j.one(ctx)
+	cluster, err := j.selectedCluster(ctx)
 	if err != nil {
 		return err
 	}
-	all, err := allPages(ctx, j, below(cluster, "/schema"), "after", url.Values{}, func(all, page *api.Schemas) (next string) {
+	path := clusterPath(cluster, "/schema")
+	all, err := allPages(ctx, j, path, "after", url.Values{}, func(all, page *api.Schemas) (next string) {
 		next, page.Next = page.Next, ""
 		page.Rows = append(all.Rows, page.Rows...)
 		*all = *page

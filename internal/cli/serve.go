@@ -24,17 +24,17 @@ import (
 
 // serveCommand returns serve. It also accepts the options of join, because it replaces that command after a move.
 func serveCommand() *cobra.Command {
-	j, hidden := &joining{}, pflag.NewFlagSet("", pflag.ContinueOnError)
-	cmd := (&serving{join: j}).command()
+	j, hidden := &joinFlags{}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	cmd := (&serveFlags{join: j}).command()
 	j.register(hidden)
 	hidden.VisitAll(func(f *pflag.Flag) { f.Hidden = true })
 	cmd.Flags().AddFlagSet(hidden)
 	return cmd
 }
 
-// serving holds the flags of serve and join.
-type serving struct {
-	join         *joining
+// serveFlags holds the flags of serve and join.
+type serveFlags struct {
+	join         *joinFlags
 	joins        bool // the server starts as a copy of a ZooKeeper
 	options      config.Options
 	file, zooCfg string
@@ -43,7 +43,7 @@ type serving struct {
 }
 
 // command returns the command with its flags.
-func (s *serving) command() *cobra.Command {
+func (s *serveFlags) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run an hquorum server",
@@ -68,7 +68,7 @@ does nothing: the server reads renewed certificates and keytabs by itself.`,
   hquorum serve --config /etc/hquorum/hquorum.yaml --check
   hquorum serve --max-client-cnxns 0 --print-config > hquorum.yaml`,
 		Args:             cobra.NoArgs,
-		PersistentPreRun: func(*cobra.Command, []string) {}, // the log has the warnings
+		PersistentPreRun: func(*cobra.Command, []string) {}, // serve logs the warnings itself
 		RunE:             func(cmd *cobra.Command, _ []string) error { return s.run(cmd) },
 	}
 	flags := cmd.Flags()
@@ -83,14 +83,14 @@ does nothing: the server reads renewed certificates and keytabs by itself.`,
 }
 
 // run reads the configuration, and then prints it, checks it, or serves.
-func (s *serving) run(cmd *cobra.Command) error {
+func (s *serveFlags) run(cmd *cobra.Command) error {
 	sources := config.Sources{File: s.file, ZooCfg: s.zooCfg, Getenv: input.LookupEnv}
 	found, err := sources.Fill(cmd.Flags())
 	if err != nil {
 		return err
 	}
 	found.Warnings = append(found.Warnings, misspelt(os.Environ())...)
-	if s.joins, err = s.join.settle(cmd.Flags(), &s.options, found.Ensemble); err != nil {
+	if s.joins, err = s.join.resolveServers(cmd.Flags(), &s.options, found.Ensemble); err != nil {
 		return err
 	}
 	if err := s.options.Check(); err != nil {
@@ -111,8 +111,8 @@ func (s *serving) run(cmd *cobra.Command) error {
 	if err := s.options.CheckDir(); err != nil {
 		return err
 	}
-	if !sameDir(s.file, installed.File) { // the service itself may have the default directory
-		if err := installed.CheckBeside(&s.options); err != nil {
+	if !sameDir(s.file, installedService.File) { // the service itself may have the default directory
+		if err := installedService.CheckBeside(&s.options); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (s *serving) run(cmd *cobra.Command) error {
 }
 
 // serve runs the server until it is stopped.
-func (s *serving) serve(cmd *cobra.Command, warnings []string) error {
+func (s *serveFlags) serve(cmd *cobra.Command, warnings []string) error {
 	log, flush := startLog(cmd, s.options)
 	defer flush()
 	for _, w := range warnings {
@@ -147,7 +147,7 @@ func (s *serving) serve(cmd *cobra.Command, warnings []string) error {
 	o.HBase, o.HBaseProblem = serverHBaseOptions(input.LookupEnv, log)
 	var err error
 	if s.joins {
-		if o.Join, err = s.join.copy(); err != nil {
+		if o.Join, err = s.join.newCopy(); err != nil {
 			return err
 		}
 	}
@@ -169,7 +169,7 @@ func restart() error {
 }
 
 // settings returns the options for --print-config, including any that describe the ZooKeeper to copy.
-func (s *serving) settings(cmd *cobra.Command) []config.Setting {
+func (s *serveFlags) settings(cmd *cobra.Command) []config.Setting {
 	all := config.Effective(cmd.Flags())
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		about := strings.HasPrefix(f.Name, "quorum-") || strings.HasPrefix(f.Name, "zk-") && f.Name != "zk-auth"

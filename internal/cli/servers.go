@@ -12,7 +12,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// serverName names a server, by its znode where the data do not tell.
+// This file prints the tables about HBase's servers: the masters and their terms, the live region servers, the departed
+// servers, and the location of hbase:meta.
+
+// serverName returns the address of a server, or the path of its znode if the data does not name it.
 func serverName(s payload.ServerName, o hbasemodel.Origin) string {
 	if s == (payload.ServerName{}) {
 		return o.Path
@@ -20,7 +23,7 @@ func serverName(s payload.ServerName, o hbasemodel.Origin) string {
 	return s.Address()
 }
 
-// webUI gives the address of a server's own page, "" where it has none.
+// webUI returns the URL of a server's web UI, or "" if it has none.
 func webUI(s payload.ServerName, port int32) string {
 	if s.Host == "" || port <= 0 {
 		return ""
@@ -28,8 +31,8 @@ func webUI(s payload.ServerName, port int32) string {
 	return "http://" + s.At(port)
 }
 
-// broken is the cell of a znode that means nothing.
-func broken(o hbasemodel.Origin) cell {
+// problemCell returns the cell that explains why a znode cannot be decoded. It is empty for a valid znode.
+func problemCell(o hbasemodel.Origin) cell {
 	return cell{o.Problem, red}
 }
 
@@ -39,7 +42,7 @@ func showMasters(p *page, m *api.Masters) {
 	t := newTable("ROLE", "SERVER", "SINCE", "STATE", "EPOCH", "SESSION", "WEB UI", "PROBLEM")
 	add := func(role cell, m *hbasemodel.Master) {
 		t.row(role, serverName(m.Server, m.Origin), p.when(m.Since), readiness(m.Readiness),
-			zxid(m.Epoch), m.Session, webUI(m.Server, m.InfoPort), broken(m.Origin))
+			zxid(m.Epoch), m.Session, webUI(m.Server, m.InfoPort), problemCell(m.Origin))
 	}
 	if m.Active != nil {
 		add(cell{"active", green}, m.Active)
@@ -64,7 +67,7 @@ func noteHiddenBackups(p *page, m *api.Masters) {
 	}
 }
 
-// readiness says when an active master was ready. The cell is empty if that is not known.
+// readiness returns the cell that shows whether an active master has become ready. It is empty if that is not known.
 func readiness(r *hbasemodel.Readiness) cell {
 	if r != nil && r.State != hbasemodel.MasterReady {
 		return cell{r.String(), red}
@@ -95,7 +98,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	p.rows(t, terms.Keeping)
 }
 
-// epoch is the transaction of a term, "" where it is not known.
+// epoch formats the epoch of a term, which is the czxid of its master znode. It returns "" if that is not known.
 func epoch(czxid int64) string {
 	if czxid == 0 {
 		return ""
@@ -103,7 +106,7 @@ func epoch(czxid int64) string {
 	return zxid(czxid)
 }
 
-// causeCells returns why a server left, and the explanation without a repetition of those words.
+// causeCells returns the cause of a departure, and the explanation without the prefix that repeats the cause.
 func causeCells(d *hbasemodel.Leaver) (cause cell, why string) {
 	why = strings.TrimPrefix(d.Explanation, d.Words()+": ")
 	switch {
@@ -130,7 +133,7 @@ func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
 			regions = textfmt.Number(*s.Regions)
 		}
 		t.row(s.Name, regions, s.Version, p.when(s.Since), s.Session, draining, meta,
-			webUI(s.Server, s.InfoPort), broken(s.Origin))
+			webUI(s.Server, s.InfoPort), problemCell(s.Origin))
 	}
 	p.rows(t, v.Keeping)
 }
@@ -163,12 +166,14 @@ func showMeta(p *page, v *api.List[hbasemodel.MetaLocation]) {
 		if m.State.String() != "OPEN" {
 			state.hue = amber
 		}
-		t.row(m.Replica, serverName(m.Server, m.Origin), state, up, p.when(m.Since), m.Origin.Writer, broken(m.Origin))
+		t.row(m.Replica, serverName(m.Server, m.Origin), state, up, p.when(m.Since), m.Origin.Writer,
+			problemCell(m.Origin))
 	}
 	p.rows(t, v.Keeping)
 }
 
-// serverNames names the servers of one table. It holds the addresses that more than one process had.
+// serverNames chooses the shortest unambiguous names for the servers in one table. It holds the addresses that appear
+// with more than one start code.
 type serverNames map[string]bool
 
 func newServerNames[T any](rows []T, server func(T) payload.ServerName) serverNames {

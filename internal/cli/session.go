@@ -24,14 +24,14 @@ import (
 
 // target is a quorum to open sessions with.
 type target struct {
-	options quorum.Options     // without the session timeout
-	name    string             // for messages
-	own     *instance.Instance // the server in this process; nil with --zk
-	close   func() error
+	options  quorum.Options     // without the session timeout
+	name     string             // for messages
+	instance *instance.Instance // the server in this process; nil with --zk
+	close    func() error
 }
 
-// reach returns the quorum that the flags name. Its errors say what to do.
-func (o *options) reach(ctx context.Context) (*target, error) {
+// findTarget returns the quorum that the flags name. Its errors say what to do.
+func (o *options) findTarget(ctx context.Context) (*target, error) {
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	if len(o.zk) == 0 {
@@ -57,28 +57,31 @@ func (o *options) serveEtcd(ctx context.Context) (*target, error) {
 		Backend: backend.Options{External: o.etcd}, Prefix: o.etcd.Prefix, ID: id,
 		Configure: func(*instance.Instance) (zkserver.Config, error) {
 			anywhere, there := znodepaths.Filter(nil), znodepaths.Filter([]string{o.cluster})
-			return zkserver.Config{ID: id, Noted: func(p znode.Path) bool { return anywhere(p) || there(p) }, Log: zerolog.Nop()}, nil
+			return zkserver.Config{
+				ID: id, Noted: func(p znode.Path) bool { return anywhere(p) || there(p) }, Log: zerolog.Nop(),
+			}, nil
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
 	return &target{
-		options: quorum.Options{Dial: own.Dial}, name: strings.Join(o.etcd.Endpoints, ","), own: own, close: own.Close,
+		options: quorum.Options{Dial: own.Dial}, name: strings.Join(o.etcd.Endpoints, ","), instance: own,
+		close: own.Close,
 	}, nil
 }
 
-// errOut means that waiting for the quorum is pointless.
-var errOut = errors.New("this process cannot use the quorum again")
+// errQuorumUnusable means that this process cannot use the quorum again, so waiting is pointless.
+var errQuorumUnusable = errors.New("this process cannot use the quorum again")
 
 // whileUsable returns a context that ends with the cause errOut when the server in this process needs a restart.
 func (t *target) whileUsable(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
-	if t.own != nil {
+	if t.instance != nil {
 		watching.Go(func() {
-			if why := t.own.AwaitEnd(ctx); why != nil {
-				cancel(fmt.Errorf("%w: %w", errOut, why))
+			if why := t.instance.AwaitEnd(ctx); why != nil {
+				cancel(fmt.Errorf("%w: %w", errQuorumUnusable, why))
 			}
 		})
 	}
@@ -93,7 +96,7 @@ func (o *options) openSession(ctx context.Context, t *target, first bool) (*quor
 	}
 	defer cancel()
 	s := t.options
-	s.Timeout = o.session
+	s.Timeout = o.sessionTimeout
 	for _, i := range o.credentials.identities {
 		s.Auth = append(s.Auth, quorum.Auth(i))
 	}
@@ -106,7 +109,7 @@ func (o *options) openSession(ctx context.Context, t *target, first bool) (*quor
 
 // inSession calls do with a new session, and with a context that ends after --timeout.
 func (o *options) inSession(ctx context.Context, do func(context.Context, *quorum.Session) error) (err error) {
-	t, err := o.reach(ctx)
+	t, err := o.findTarget(ctx)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func TestStopTime(t *testing.T) {
 		{0, 30 * time.Second, 6 * time.Second}, {2 * time.Second, 4 * time.Second, 2 * time.Second},
 		{2001 * time.Millisecond, 4 * time.Second, 0}, {-1, time.Minute, 0},
 	} {
-		got, err := stopTime(c.said, c.session)
+		got, err := stopTimeout(c.said, c.session)
 		if got != c.want || (err == nil) != (c.want > 0) {
 			t.Errorf("%v of %v: %v, %v", c.said, c.session, got, err)
 		}
@@ -96,11 +96,12 @@ func TestReasons(t *testing.T) {
 		election.ErrResigned: "resigned", election.ErrDeposed: "deposed", election.ErrDoubt: "in-doubt",
 		fmt.Errorf("%w: expired", election.ErrSession): "session-ended",
 	} {
-		if got := reasonOf(reason); got != want {
+		if got := termEndReason(reason); got != want {
 			t.Errorf("%v: %s", reason, got)
 		}
 	}
-	o := options{credentials: Credentials{identities: []zkclient.Identity{{Scheme: "digest", Credentials: []byte("ann:secret")}}, user: "bob"}}
+	o := options{credentials: Credentials{identities: []zkclient.Identity{{Scheme: "digest",
+		Credentials: []byte("ann:secret")}}, user: "bob"}}
 	err := o.explainDenied("deleting /hbase/master", fmt.Errorf("x: %w", zk.ErrNoAuth))
 	if text := err.Error(); !strings.Contains(text, "deleting /hbase/master: permission denied") || !strings.HasSuffix(text, "you are digest:ann and sasl:bob") {
 		t.Error(err)
@@ -142,7 +143,7 @@ func TestWhereTheQuorumIs(t *testing.T) {
 		{args: "--timeout 0s", err: "--timeout 0s"},
 		{args: "--session-timeout -1s", err: "--session-timeout -1s"},
 	} {
-		s := options{lasting: true}
+		s := options{longRunning: true}
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		s.registerSession(flags)
 		if err := flags.Parse(strings.Fields(c.args)); err != nil {
@@ -228,7 +229,7 @@ func TestDirectlyOnEtcd(t *testing.T) {
 			t.Errorf("elect resign --server %s = %v; want a refusal", name, err)
 		}
 	}
-	o := &options{timeout: time.Minute, session: time.Minute}
+	o := &options{timeout: time.Minute, sessionTimeout: time.Minute}
 	o.etcd.Endpoints, o.etcd.Prefix = []string{e.Endpoint()}, "/hquorum/"
 	if err := o.inSession(t.Context(), func(ctx context.Context, c *quorum.Session) error {
 		return c.Delete(ctx, "/hbase/master", -1)

@@ -34,21 +34,22 @@ import (
 	"github.com/hquorum/hquorum/internal/web"
 )
 
-// stage is an HBase on a quorum of three members, as a scenario changes it. All from the model on is the real code.
-type stage struct {
+// simulation is a simulated HBase on a quorum of three members, which a scenario changes step by step. The model, the
+// doctor, the API and the commands are the real code.
+type simulation struct {
 	*sourcetest.Quorum
-	t        *testing.T
-	l        *monitor.Monitor
-	client   *apiClient
-	metrics  *prometheus.Registry
-	alerts   []*alert
-	census   census
-	skipped  atomic.Int64 // how far the clock is ahead of synctest's
-	stranger atomic.Bool  // the current change is not made by one of HBase's servers
-	servers  map[string]*process
-	answers  string // how HBase's answers differ from healthy ones
-	started  int    // processes
-	omitted  string // what the checks leave out
+	t             *testing.T
+	l             *monitor.Monitor
+	client        *apiClient
+	metrics       *prometheus.Registry
+	alerts        []*alert
+	peerStatus    fakePeerStatus
+	skipped       atomic.Int64 // how far the clock is ahead of synctest's
+	byOtherClient atomic.Bool  // the current change is not made by one of HBase's servers
+	servers       map[string]*process
+	answers       string // how HBase's answers differ from healthy ones
+	started       int    // processes
+	omitted       string // what the checks leave out
 }
 
 // process is the latest master or region server on a host.
@@ -58,22 +59,24 @@ type process struct {
 	session hbasemodel.Session
 }
 
-// census is a monitor.PeerStatus whose members have no clients.
-type census struct {
+// fakePeerStatus is a monitor.PeerStatus whose members have no clients.
+type fakePeerStatus struct {
 	mu sync.Mutex
 	m  membership.Membership
 
 	events []membership.MemberEvent
 }
 
-// change edits the members between two examinations.
-func (c *census) change(edit func(*membership.Membership)) {
+// change edits the members between two evaluations.
+func (c *fakePeerStatus) change(edit func(*membership.Membership)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.m)
 	for i, m := range c.m.Members {
 		report := &memberstatus.Report{Causes: causesOf(m)}
-		c.m.Members[i].Condition = memberstatus.Evaluate(memberstatus.Evidence{Missing: !m.Up && m.Unready == "", Report: report})
+		c.m.Members[i].Condition = memberstatus.Evaluate(memberstatus.Evidence{
+			Missing: !m.Up && m.Unready == "", Report: report,
+		})
 	}
 }
 
@@ -88,23 +91,23 @@ func causesOf(m membership.Member) membership.Causes {
 		membership.Unexplained.If(m.Unready != "" && !named(m.StorageProblem) && !named(m.PortProblem))
 }
 
-func (c *census) Membership() *membership.Membership {
+func (c *fakePeerStatus) Membership() *membership.Membership {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return &c.m
 }
 
-func (c *census) Events() []membership.MemberEvent                          { return c.events }
-func (*census) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
-func (*census) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
-func (*census) AddTraffic(*hbasemodel.Traffic)                              {}
-func (*census) MemberName(string) string                                    { return "" }
+func (c *fakePeerStatus) Events() []membership.MemberEvent                          { return c.events }
+func (*fakePeerStatus) AddSessions(context.Context, []*hbasemodel.Session) []string { return nil }
+func (*fakePeerStatus) AddWatches(context.Context, *hbasemodel.Watches) []string    { return nil }
+func (*fakePeerStatus) AddTraffic(*hbasemodel.Traffic)                              {}
+func (*fakePeerStatus) MemberName(string) string                                    { return "" }
 
-func (*census) Watchers(context.Context, hbasemodel.WatchFilter) ([]hbasemodel.Watch, []string) {
+func (*fakePeerStatus) Watchers(context.Context, hbasemodel.WatchFilter) ([]hbasemodel.Watch, []string) {
 	return nil, nil
 }
 
-func (*census) Loads(context.Context, time.Time) (map[string][]sourceapi.Load, []string) {
+func (*fakePeerStatus) Loads(context.Context, time.Time) (map[string][]sourceapi.Load, []string) {
 	return nil, nil
 }
 
@@ -114,12 +117,14 @@ var threeServers = []string{
 	"table orders ENABLED",
 }
 
-// newStage returns a healthy HBase that has run for two hours.
-func newStage(t *testing.T, silence []string) *stage { return stageAfter(t, threeServers, silence) }
+// newSimulation returns a healthy HBase that has run for two hours.
+func newSimulation(t *testing.T, silence []string) *simulation {
+	return simulationAfter(t, threeServers, silence)
+}
 
-// stageAfter returns a quorum on which some steps were taken two hours ago.
-func stageAfter(t *testing.T, steps, silence []string) *stage {
-	s := &stage{t: t, servers: map[string]*process{}, metrics: prometheus.NewRegistry()}
+// simulationAfter returns a quorum on which the given steps were taken two hours ago.
+func simulationAfter(t *testing.T, steps, silence []string) *simulation {
+	s := &simulation{t: t, servers: map[string]*process{}, metrics: prometheus.NewRegistry()}
 	s.skipped.Store(int64(time.Until(noon.Add(-2 * time.Hour))))
 	s.Quorum = sourcetest.NewQuorum(s.now)
 	s.must(doctor.CheckSilence(silence))
@@ -127,20 +132,20 @@ func stageAfter(t *testing.T, steps, silence []string) *stage {
 	for _, line := range append([]string{"members"}, steps...) {
 		s.step(line)
 	}
-	s.l = monitor.New(monitor.Options{Quorum: s, PeerStatus: &s.census, Now: s.now, Silence: silence})
+	s.l = monitor.New(monitor.Options{Quorum: s, PeerStatus: &s.peerStatus, Now: s.now, Silence: silence})
 	s.client = serveAPI(t.Context(), s.l, nil)
-	s.client.patience = time.Second
+	s.client.requestTimeout = time.Second
 	t.Cleanup(s.client.close)
 	s.metrics.MustRegister(web.Metrics(s.l))
-	time.Sleep(2100 * time.Millisecond) // steps then fall into the pause after an examination, and race with none
+	time.Sleep(2100 * time.Millisecond) // steps then fall between two evaluations, and race with neither
 	s.skipped.Add(int64(noon.Sub(s.now()) - time.Second))
 	s.wait(0)
 	return s
 }
 
-func (s *stage) now() time.Time { return time.Now().Add(time.Duration(s.skipped.Load())).UTC() }
+func (s *simulation) now() time.Time { return time.Now().Add(time.Duration(s.skipped.Load())).UTC() }
 
-func (s *stage) must(err error) {
+func (s *simulation) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -148,15 +153,16 @@ func (s *stage) must(err error) {
 }
 
 // Author implements hbasemodel.Attributor.
-func (s *stage) Author(int64) (hbasemodel.Author, bool) {
-	return hbasemodel.Author{Session: 0x77, Address: "10.0.0.77:4000"}, s.stranger.Load()
+func (s *simulation) Author(int64) (hbasemodel.Author, bool) {
+	return hbasemodel.Author{Session: 0x77, Address: "10.0.0.77:4000"}, s.byOtherClient.Load()
 }
 
-// wait lets a second pass, and then the rest of d in a few leaps. HBase answers, and Prometheus scrapes, at each.
-func (s *stage) wait(d time.Duration) {
+// wait lets a second pass, and then the rest of d in a few jumps. At each one, HBase's servers are probed and the
+// metrics are scraped.
+func (s *simulation) wait(d time.Duration) {
 	end := s.now().Add(d)
 	for {
-		s.answer()
+		s.updateProbes()
 		time.Sleep(time.Second)
 		synctest.Wait()
 		s.l.Reevaluate()
@@ -168,8 +174,8 @@ func (s *stage) wait(d time.Duration) {
 	}
 }
 
-// answer lets the servers ping the quorum, and gives the model what calls to them would show.
-func (s *stage) answer() {
+// updateProbes lets the servers ping the quorum, and gives the model the results that calls to them would return.
+func (s *simulation) updateProbes() {
 	var silent []hbasemodel.SessionID
 	for _, p := range s.servers {
 		if !p.session.SilentSince.IsZero() {
@@ -203,8 +209,8 @@ func (s *stage) answer() {
 	s.l.Model().SetProbes("/hbase", p)
 }
 
-// fill sets the fields of v that a line of YAML names. They have their names in JSON.
-func (s *stage) fill(v any, text string) {
+// fill sets the fields of v that a line of YAML names, by their JSON names.
+func (s *simulation) fill(v any, text string) {
 	var value any
 	s.must(yaml.Unmarshal([]byte(cmp.Or(text, "{}")), &value))
 	body, err := json.Marshal(value)
@@ -215,7 +221,7 @@ func (s *stage) fill(v any, text string) {
 }
 
 // step does what a line of a scenario says.
-func (s *stage) step(line string) {
+func (s *simulation) step(line string) {
 	verb, rest, _ := strings.Cut(os.Expand(line, func(name string) string {
 		if name == "now" {
 			return s.now().Format(time.RFC3339)
@@ -236,7 +242,7 @@ var departures = map[string]hbasemodel.Departure{
 	"evict":  {Cause: hbasemodel.CauseDeleted, By: 0x77, ByAddress: "10.0.0.77:4000"},
 }
 
-func (s *stage) changeServers(verb, rest string) bool {
+func (s *simulation) changeServers(verb, rest string) bool {
 	hosts, text, _ := strings.Cut(rest, ": ")
 	d, leaves := departures[verb]
 	if !leaves && !slices.Contains([]string{"start", "elect", "session"}, verb) {
@@ -264,7 +270,7 @@ func (s *stage) changeServers(verb, rest string) bool {
 	return true
 }
 
-func (s *stage) start(host, version string) {
+func (s *simulation) start(host, version string) {
 	s.started++
 	p := &process{name: payload.ServerName{Host: host, Port: 16020, StartCode: s.now().UnixMilli()}}
 	p.session.ID = hbasemodel.SessionID(s.started)
@@ -279,18 +285,19 @@ func (s *stage) start(host, version string) {
 		data = payload.Encode("master:16000", payload.Master{Server: p.name})
 	}
 	if host == "job" {
-		data = payload.SealSalted("master:16000", payload.Master{Server: p.name}.AppendBody(nil), znodes.CandidateSalt())
+		data = payload.SealSalted("master:16000", payload.Master{Server: p.name}.AppendBody(nil),
+			znodes.CandidateSalt())
 	}
 	s.Put(p.znode, data, p.session.ID)
 }
 
-func (s *stage) connect(p *process, changes string) {
+func (s *simulation) connect(p *process, changes string) {
 	p.session = hbasemodel.Session{ID: p.session.ID, Connected: true, TimeoutMs: 90_000, Heard: s.now()}
 	s.fill(&p.session, changes)
 	s.Meet(p.session)
 }
 
-func (s *stage) changeZnodes(verb string, args []string) bool {
+func (s *simulation) changeZnodes(verb string, args []string) bool {
 	args = append(args, "", "")
 	at := strings.TrimSuffix("/hbase/"+args[0], "/.")
 	n, _ := strconv.Atoi(args[1]) // only some steps have a number
@@ -306,9 +313,9 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 			s.Write(fmt.Sprintf("%s/%01000d.1", at, i), znodes.Position{}, 0)
 		}
 	case "delete":
-		s.stranger.Store(true)
+		s.byOtherClient.Store(true)
 		s.deleteAll(at)
-		s.stranger.Store(false)
+		s.byOtherClient.Store(false)
 	case "acl":
 		s.SetACL(at, hbasemodel.ACLEntry{Scheme: args[1], ID: args[2], Perms: "cdrwa"})
 	case "cluster-id":
@@ -348,7 +355,7 @@ func (s *stage) changeZnodes(verb string, args []string) bool {
 	return true
 }
 
-func (s *stage) deleteAll(at string) {
+func (s *simulation) deleteAll(at string) {
 	_, children, err := s.Read(s.t.Context(), at)
 	s.must(err)
 	for _, name := range slices.Backward(children) {
@@ -357,7 +364,7 @@ func (s *stage) deleteAll(at string) {
 	s.Delete(at)
 }
 
-func (s *stage) changeFacts(verb, text string) bool {
+func (s *simulation) changeFacts(verb, text string) bool {
 	switch verb {
 	case "wait":
 		d, err := time.ParseDuration(text)
@@ -382,13 +389,13 @@ func (s *stage) changeFacts(verb, text string) bool {
 			})
 		}
 		s.fill(&m, text)
-		s.census.change(func(old *membership.Membership) { *old = m })
+		s.peerStatus.change(func(old *membership.Membership) { *old = m })
 	case "zk2", "zk3":
-		s.census.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
+		s.peerStatus.change(func(m *membership.Membership) { s.fill(&m.Members[verb[2]-'1'], text) })
 	case "story":
-		s.fill(&s.census.events, text)
+		s.fill(&s.peerStatus.events, text)
 	case "quorums":
-		s.census.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
+		s.peerStatus.change(func(m *membership.Membership) { s.fill(&m.Apart, text) })
 	case "away":
 		s.Go(errors.New(text))
 	case "back":

@@ -38,106 +38,107 @@ way.`,
 
 // storageOptions holds the options of serve that say where the data is kept.
 type storageOptions struct {
-	options config.Options
-	own     *pflag.FlagSet
-	// replaces means that the command supplies the data of an embedded etcd, as a restore does.
-	replaces bool
-	file     string
+	options      config.Options
+	serveFlagSet *pflag.FlagSet
+	// replacesData means that the command supplies the data of an embedded etcd, as a restore does.
+	replacesData bool
+	file         string
 }
 
 // register adds all options of serve, and hides those that are not about storage.
 func (p *storageOptions) register(cmd *cobra.Command) {
-	p.own = pflag.NewFlagSet("", pflag.ContinueOnError)
-	p.options.Register(p.own)
-	p.own.VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+	p.serveFlagSet = pflag.NewFlagSet("", pflag.ContinueOnError)
+	p.options.Register(p.serveFlagSet)
+	p.serveFlagSet.VisitAll(func(f *pflag.Flag) { f.Hidden = true })
 	for _, name := range storageFlags {
-		p.own.Lookup(name).Hidden = false
+		p.serveFlagSet.Lookup(name).Hidden = false
 	}
-	dir := p.own.Lookup("data-dir")
+	dir := p.serveFlagSet.Lookup("data-dir")
 	dir.Usage, dir.DefValue = dataDirHelp, ""
 	cmd.Flags().SortFlags = false
-	cmd.Flags().AddFlagSet(p.own)
+	cmd.Flags().AddFlagSet(p.serveFlagSet)
 	cmd.Flags().StringVar(&p.file, "config", "", "YAML file with the options of serve as keys")
 	cobra.CheckErr(cmd.MarkFlagFilename("config", "yaml", "yml"))
 }
 
-// approach says how a command reaches the data of a running server.
-type approach int
+// accessMode is how a command reaches the data of a running server.
+type accessMode int
 
 const (
-	directly approach = iota // it opens the directory or the etcd itself
-	byAsking                 // it asks the server, unless the options name an etcd
-	byOrder                  // it needs the server even then
+	accessDirect  accessMode = iota // it opens the directory or the etcd itself
+	preferServer                    // it asks the server, unless the options name an etcd
+	requireServer                   // it asks the server even if the options name an etcd
 )
 
-// load reads and checks the options. If they do not say where the data is, it uses the home on this machine.
-func (p *storageOptions) load(cmd *cobra.Command, how approach) error {
-	if _, err := (config.Sources{File: p.file, Getenv: input.LookupEnv}).Fill(p.own); err != nil {
+// load reads and checks the options. If they do not say where the data is, it uses the default data directory on this
+// machine.
+func (p *storageOptions) load(cmd *cobra.Command, how accessMode) error {
+	if _, err := (config.Sources{File: p.file, Getenv: input.LookupEnv}).Fill(p.serveFlagSet); err != nil {
 		return err
 	}
 	err := p.options.Check()
-	if err != nil || p.file != "" || !p.options.Embedded() && (how != byOrder || p.options.GivenDataDir()) {
+	if err != nil || p.file != "" || !p.options.Embedded() && (how != requireServer || p.options.GivenDataDir()) {
 		return err
 	}
 	if p.options.GivenDataDir() {
-		if prefix := serviceIn(p.options.DataDir)["prefix"]; prefix != "" && !p.own.Changed("prefix") {
-			return cmp.Or(p.own.Set("prefix", prefix), p.options.Check()) // the service would not find another tree
+		if prefix := serviceStorageIn(p.options.DataDir)["prefix"]; prefix != "" && !p.serveFlagSet.Changed("prefix") {
+			return cmp.Or(p.serveFlagSet.Set("prefix", prefix), p.options.Check()) // the service reads only its prefix
 		}
 		return nil
 	}
-	h, err := findHome()
+	h, err := localDefaultDir()
 	if err != nil {
 		return err
 	}
-	if err := p.settle(h, how); err != nil {
+	if err := p.applyDefaultDir(h, how); err != nil {
 		return err
 	}
 	location := h.dir
-	if how != byOrder {
+	if how != requireServer {
 		location = p.options.Location()
 	}
 	h.announce(cmd, location)
 	return nil
 }
 
-// settle completes the options with those of a home.
-func (p *storageOptions) settle(h home, how approach) error {
+// applyDefaultDir sets the data directory to h, and fills unset storage options from those of the installed service.
+func (p *storageOptions) applyDefaultDir(h defaultDir, how accessMode) error {
 	p.options.DataDir = h.dir
 	_, err := os.Stat(h.dir)
 	missing := errors.Is(err, os.ErrNotExist)
-	if !p.options.Embedded() || how != directly && h.running && !missing {
+	if !p.options.Embedded() || how != accessDirect && h.running && !missing {
 		return nil
 	}
 	for name, value := range h.storage {
-		if p.own.Changed(name) {
+		if p.serveFlagSet.Changed(name) {
 			continue
 		}
-		if err := p.own.Set(name, value); err != nil {
+		if err := p.serveFlagSet.Set(name, value); err != nil {
 			return fmt.Errorf("the installed service: %w", err)
 		}
 	}
 	if p.options.Embedded() && (h.running && missing || server.OnExternalEtcd(h.dir)) {
 		return fmt.Errorf("the tree is not in %s (%s): if that server uses your own etcd, give its "+
-			"--etcd-endpoints or its --config", h.dir, h.whose)
+			"--etcd-endpoints or its --config", h.dir, h.origin)
 	}
 	return p.options.Check()
 }
 
-// alone removes the other members from the options. They are added after the restore.
-func (p *storageOptions) alone() {
+// dropMembers removes the other members from the options. They are added again after the restore.
+func (p *storageOptions) dropMembers() {
 	m := &p.options.Member
 	m.Listen, m.List, m.SecretFile = "", nil, ""
 }
 
-// holds reports whether the data directory contains an embedded etcd.
-func (p *storageOptions) holds() bool {
+// hasEtcdData reports whether the data directory contains an embedded etcd.
+func (p *storageOptions) hasEtcdData() bool {
 	return datadir.Dir{Path: p.options.DataDir}.HasEtcd()
 }
 
-// with opens the store, calls do, and closes the store.
-func (p *storageOptions) with(ctx context.Context, do func(*etcd.Store) error) (err error) {
+// withStore opens the store, calls do, and closes the store.
+func (p *storageOptions) withStore(ctx context.Context, do func(*etcd.Store) error) (err error) {
 	place := p.options.Backend(zerolog.Nop())
-	place.Embedded.Replace, place.External.NoCompaction = p.replaces, true
+	place.Embedded.Replace, place.External.NoCompaction = p.replacesData, true
 	b, err := backend.Open(ctx, place)
 	if err != nil {
 		return err

@@ -16,15 +16,15 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// restoring holds the flags of snapshot restore and import.
-type restoring struct {
+// restoreFlags holds the flags of snapshot restore and import.
+type restoreFlags struct {
 	storageOptions
 	o     snapshot.RestoreOptions
 	force string
 	out   output
 }
 
-func (r *restoring) register(cmd *cobra.Command) {
+func (r *restoreFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&r.force, "force", "", "first delete everything below this `prefix`")
 	flags.BoolVar(&r.o.DryRun, "dry-run", false, "only check the data and the destination, and change nothing")
@@ -32,11 +32,11 @@ func (r *restoring) register(cmd *cobra.Command) {
 	r.out.Register(cmd)
 }
 
-func (r *restoring) load(cmd *cobra.Command) error {
-	if err := r.storageOptions.load(cmd, directly); err != nil {
+func (r *restoreFlags) load(cmd *cobra.Command) error {
+	if err := r.storageOptions.load(cmd, accessDirect); err != nil {
 		return err
 	}
-	r.alone()
+	r.dropMembers()
 	if r.o.Clear = r.force != ""; r.o.Clear && r.force != r.options.External.Prefix {
 		return fmt.Errorf("--force %s: the prefix is %s; to delete everything below it, name that one", r.force, r.options.External.Prefix)
 	}
@@ -44,23 +44,25 @@ func (r *restoring) load(cmd *cobra.Command) error {
 }
 
 // restore calls do to write the tree, and prints its report. do gets a nil store in a dry run if no store exists yet.
-func (r *restoring) restore(ctx context.Context, cmd *cobra.Command, do func(shimstore.Store) (snapshot.Report, error)) (err error) {
+func (r *restoreFlags) restore(
+	ctx context.Context, cmd *cobra.Command, do func(shimstore.Store) (snapshot.Report, error),
+) (err error) {
 	r.o.Prefix = r.options.External.Prefix
 	r.o.Alone = r.options.Embedded() // only one process can open its directory
 	r.o.Progress = progressOn(cmd.ErrOrStderr(), "wrote %d bytes")
 	r.o.Log = Log(cmd.ErrOrStderr())
 	var report snapshot.Report
-	r.replaces = !r.o.DryRun && r.options.Embedded()
-	if r.replaces && !r.holds() {
+	r.replacesData = !r.o.DryRun && r.options.Embedded()
+	if r.replacesData && !r.hasEtcdData() {
 		if err := prepareServiceDir(r.options.DataDir); err != nil {
 			return err
 		}
 		server.BeginRestore(r.options)
 	}
-	if r.o.DryRun && r.options.Embedded() && !r.holds() {
+	if r.o.DryRun && r.options.Embedded() && !r.hasEtcdData() {
 		report, err = do(nil)
 	} else {
-		err = r.with(ctx, func(st *etcd.Store) (err error) {
+		err = r.withStore(ctx, func(st *etcd.Store) (err error) {
 			report, err = do(st)
 			return err
 		})
@@ -71,14 +73,14 @@ func (r *restoring) restore(ctx context.Context, cmd *cobra.Command, do func(shi
 	if err != nil {
 		return err
 	}
-	if r.replaces {
+	if r.replacesData {
 		server.EndRestore(r.options)
 	}
-	return r.out.print(cmd.OutOrStdout(), report, func(row func(...any)) { showReportOfRestore(report, r.o.DryRun, row) })
+	return r.out.print(cmd.OutOrStdout(), report, func(row func(...any)) { showRestoreReport(report, r.o.DryRun, row) })
 }
 
 func snapshotRestoreCommand() *cobra.Command {
-	var r restoring
+	var r restoreFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore a snapshot",
@@ -130,7 +132,7 @@ func verifiedSnapshot(name string) (io.Reader, error) {
 	return &whole, err
 }
 
-func showReportOfRestore(r snapshot.Report, dry bool, row func(...any)) {
+func showRestoreReport(r snapshot.Report, dry bool, row func(...any)) {
 	verb := "restored"
 	if dry {
 		verb = "would be restored"

@@ -22,16 +22,16 @@ import (
 )
 
 const (
-	// gateTimeout is the default of --timeout with --wait. gatePatience limits one request.
-	gateTimeout, gatePatience = 10 * time.Minute, 10 * time.Second
+	// gateTimeout is the default of --timeout with --wait. gateRequestTimeout limits one request.
+	gateTimeout, gateRequestTimeout = 10 * time.Minute, 10 * time.Second
 	// gateInterval is the time between two requests.
 	gateInterval = time.Second
-	// gateMargin is how long a server may still answer after it was told to stop. In that time, the members also ask
+	// gateMargin is how long a server may still respond after it was asked to stop. In that time, the members also poll
 	// each other again.
 	gateMargin = 5 * time.Second
 )
 
-// gate is status --wait.
+// gate holds the flags of status --wait, which blocks until HBase is healthy and all servers and members are back.
 type gate struct {
 	wait    bool
 	without []string
@@ -53,16 +53,17 @@ func (g *gate) run(e environment, cmd *cobra.Command, o *options) error {
 	case !cmd.Flags().Changed("timeout"):
 		o.timeout = gateTimeout
 	}
-	o.historic = true
+	o.needsHistory = true
 	given := *o
 	return e.command(&cobra.Command{}, o, func(ctx context.Context, j *job, _ []string) error {
-		return g.await(ctx, j, func(ctx context.Context) (*api.Status, error) { return askAnew(ctx, j, given) })
+		return g.await(ctx, j, func(ctx context.Context) (*api.Status, error) { return refetchStatus(ctx, j, given) })
 	}).RunE(cmd, nil)
 }
 
-// askAnew finds a server and asks it for the status. The one that answered last may be restarting.
-func askAnew(ctx context.Context, j *job, o options) (*api.Status, error) {
-	o.timeout = min(o.timeout, gatePatience)
+// refetchStatus selects a server again, and fetches the status from it. The server that responded last may be
+// restarting.
+func refetchStatus(ctx context.Context, j *job, o options) (*api.Status, error) {
+	o.timeout = min(o.timeout, gateRequestTimeout)
 	if err := o.resolve(j.env); err != nil {
 		return nil, err
 	}
@@ -80,15 +81,15 @@ func askAnew(ctx context.Context, j *job, o options) (*api.Status, error) {
 	return attempt.overview(ctx)
 }
 
-// waited is the result of status --wait.
-type waited struct {
+// waitResult is the result of status --wait.
+type waitResult struct {
 	api.Status
 	WaitingFor []string `json:"waitingFor"`
 }
 
 // await polls until nothing is missing or the timeout has passed, and prints the last status.
 func (g *gate) await(ctx context.Context, j *job, poll func(context.Context) (*api.Status, error)) error {
-	began, said := time.Now(), ""
+	began, lastLogged := time.Now(), ""
 	for {
 		elapsed := time.Since(began)
 		status, err := poll(ctx)
@@ -104,16 +105,18 @@ func (g *gate) await(ctx context.Context, j *job, poll func(context.Context) (*a
 		text := Clean(strings.Join(missing, "; "))
 		if text == "" || time.Since(began) >= j.timeout {
 			if status != nil {
-				err = printResult(j, &waited{*status, missing}, func(p *page, w *waited) { showOverview(p, &w.Status) })
+				err = printResult(j, &waitResult{*status, missing}, func(p *page, w *waitResult) {
+					showOverview(p, &w.Status)
+				})
 			}
 			if text == "" {
 				return err
 			}
 			return fmt.Errorf("after %v, still waiting for %s", j.timeout, text)
 		}
-		if text != said {
+		if text != lastLogged {
 			j.logf("waiting for %s", text)
-			said = text
+			lastLogged = text
 		}
 		if err := timeouts.Sleep(ctx, gateInterval); err != nil {
 			return err
@@ -121,7 +124,7 @@ func (g *gate) await(ctx context.Context, j *job, poll func(context.Context) (*a
 	}
 }
 
-// missing returns what the gate still waits for. The status was asked for when the gate had waited for elapsed.
+// missing returns what the gate still waits for. elapsed is how long the gate had waited when it requested s.
 func (g *gate) missing(s *api.Status, elapsed time.Duration) []string {
 	switch {
 	case s.State.Phase != monitor.Watching || s.About == nil:
@@ -145,10 +148,11 @@ func (g *gate) missing(s *api.Status, elapsed time.Duration) []string {
 	return all
 }
 
-// missingIn returns what the gate waits for in a cluster. Evidence counts if it is younger than fresh.
+// missingIn returns what the gate waits for in a cluster. The servers must have responded less than fresh ago.
 func (g *gate) missingIn(c *api.ClusterStatus, fresh time.Duration) (all []string) {
 	for _, name := range c.Absent {
-		if slices.ContainsFunc(g.without, func(gone string) bool { return gone != "" && doctor.SilenceMatches(gone, name) }) {
+		matches := func(gone string) bool { return gone != "" && doctor.SilenceMatches(gone, name) }
+		if slices.ContainsFunc(g.without, matches) {
 			continue
 		}
 		if server, err := payload.ParseServerName(name); err == nil {
@@ -170,8 +174,8 @@ func (g *gate) missingIn(c *api.ClusterStatus, fresh time.Duration) (all []strin
 	return all
 }
 
-// downMembers returns the members that are down, also those of an external etcd. One that has stepped aside still
-// votes, and may stay aside for ever.
+// downMembers returns the members that are down, including those of an external etcd. A member that has stepped aside
+// does not count, because it still votes and may stay aside indefinitely.
 func downMembers(m *membership.Membership) (names []string) {
 	for _, member := range m.Members {
 		if !member.Aside && (!member.Up || member.Problem != "") || member.Role == membership.MemberLearner {
@@ -186,7 +190,8 @@ func downMembers(m *membership.Membership) (names []string) {
 	return names
 }
 
-// clockLead returns how much younger the evidence may seem, because another member has gathered it.
+// clockLead returns the largest amount by which a member's clock is ahead. A response that this member has recorded
+// seems more recent by that much.
 func clockLead(members []membership.Member) (lead time.Duration) {
 	for _, m := range members {
 		lead = max(lead, time.Duration(m.ClockAheadMs)*time.Millisecond)

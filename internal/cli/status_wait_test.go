@@ -14,7 +14,7 @@ import (
 )
 
 // await runs the gate for 15 s, while the first few requests fail. It returns stdout, stderr and the error's text.
-func (s *stage) await(g *gate, format Format, failures int) (out, progress, failure string) {
+func (s *simulation) await(g *gate, format Format, failures int) (out, progress, failure string) {
 	var stdout, stderr strings.Builder
 	j := &job{
 		options: &options{output: format, timeout: 15 * time.Second}, apiClient: s.client, errOut: &stderr,
@@ -33,7 +33,7 @@ func (s *stage) await(g *gate, format Format, failures int) (out, progress, fail
 	return stdout.String(), stderr.String(), failure
 }
 
-func TestWait(t *testing.T) {
+func TestWaitNamesWhatIsStillMissing(t *testing.T) {
 	const (
 		unheard = "all servers of /hbase to answer again"
 		ownEtcd = "members {etcd: [{endpoint: e, up: true}]}|"
@@ -66,7 +66,7 @@ func TestWait(t *testing.T) {
 		{steps: "away no majority", want: "the quorum (no majority)"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := newStage(t, nil)
+			s := newSimulation(t, nil)
 			for step := range strings.SplitSeq(c.steps, "|") {
 				if step != "" {
 					s.step(step)
@@ -83,7 +83,7 @@ func TestWait(t *testing.T) {
 
 func TestWaitOutlastsItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		out, progress, failure := newStage(t, nil).await(&gate{}, asTable, 3)
+		out, progress, failure := newSimulation(t, nil).await(&gate{}, asTable, 3)
 		const want = "hquorum: waiting for an answer (it restarts)\n" +
 			"hquorum: waiting for all servers of /hbase to answer again\n"
 		if !strings.HasPrefix(out, "HEALTHY") || progress != want || failure != "" {
@@ -94,10 +94,10 @@ func TestWaitOutlastsItsServer(t *testing.T) {
 
 func TestWaitPrintsJSON(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStage(t, nil)
+		s := newSimulation(t, nil)
 		s.step("stop rs2")
 		out, _, failure := s.await(&gate{}, asJSON, 0)
-		var got waited
+		var got waitResult
 		s.must(json.Unmarshal([]byte(out), &got))
 		const want = "[rs2:16020 to come back]"
 		if fmt.Sprint(got.WaitingFor) != want || len(got.Clusters) != 1 || failure == "" {
@@ -106,7 +106,7 @@ func TestWaitPrintsJSON(t *testing.T) {
 	})
 }
 
-func TestWaitRefuses(t *testing.T) {
+func TestWaitFailsWithBadFlagsOrNoServer(t *testing.T) {
 	for args, want := range map[string]string{
 		"--without rs1":           "--without is for --wait",
 		"--wait --zk 127.0.0.1:1": "--wait asks a running hquorum server",

@@ -21,7 +21,7 @@ func showTables(p *page, v *api.Tables) {
 		case table.State != payload.TableEnabled:
 			state.hue = amber
 		}
-		t.row(table.Name, state, p.ago(table.Since), broken(table.Origin))
+		t.row(table.Name, state, p.ago(table.Since), problemCell(table.Origin))
 	}
 	p.rows(t, v.Keeping)
 	if v.Source == hbasemodel.TablesMirror && len(v.Rows) > 0 {
@@ -36,7 +36,7 @@ func showNamespaces(p *page, v *api.List[hbasemodel.Namespace]) {
 		for _, key := range slices.Sorted(maps.Keys(n.Configuration)) {
 			set = append(set, fmt.Sprintf("%s=%s", key, n.Configuration[key]))
 		}
-		t.row(n.Name, strings.Join(set, " "), broken(n.Origin))
+		t.row(n.Name, strings.Join(set, " "), problemCell(n.Origin))
 	}
 	p.rows(t, v.Keeping)
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-func TestHoldings(t *testing.T) {
+func TestHoldingsListCountsAndUnknowns(t *testing.T) {
 	for want, n := range map[string]hbasemodel.Counts{
 		"1 table, 0 namespaces, 0 peers, 2 queues with 3 WALs": {Tables: 1, Queues: 2, QueueWALs: 3},
 		"0 tables, 0 namespaces, 0 queues with 0 WALs, peers unknown (not reported by the master)": {

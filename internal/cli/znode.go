@@ -44,7 +44,7 @@ or with --zk and a login that may read it.`,
 			return err
 		}
 		if !raw && !dump {
-			_, err = printAnswer(j, body, showZnode)
+			_, err = printResponse(j, body, showZnode)
 			return err
 		}
 		z, err := decode[monitor.Znode](j.apiClient, body)
@@ -162,7 +162,7 @@ func treeCommand(e environment) *cobra.Command {
 		if len(args) > 0 {
 			top = args[0]
 		}
-		return ofQuorum(ctx, j, "/tree", url.Values{
+		return printResource(ctx, j, "/tree", url.Values{
 			"path": {top}, "depth": {strconv.Itoa(depth)}, "limit": {strconv.Itoa(limit)},
 		}, showTree)
 	})

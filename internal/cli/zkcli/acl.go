@@ -37,8 +37,8 @@ func parseACL(text string) ([]znode.ACL, error) {
 	return acl, nil
 }
 
-// entry is an ACL entry in JSON output.
-type entry struct {
+// aclEntry is an ACL entry in JSON output.
+type aclEntry struct {
 	Scheme string `json:"scheme"`
 	ID     string `json:"id"`
 	Perms  string `json:"perms"`
@@ -49,13 +49,13 @@ func getACL(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	entries := []entry{}
+	entries := []aclEntry{}
 	for _, a := range acl {
-		entries = append(entries, entry{a.ID.Scheme, a.ID.ID, a.Perms.String()})
+		entries = append(entries, aclEntry{a.ID.Scheme, a.ID.ID, a.Perms.String()})
 	}
 	return c.printResult(struct {
 		about
-		ACL []entry `json:"acl"`
+		ACL []aclEntry `json:"acl"`
 	}{of(c.path, &s), entries}, func() {
 		for _, a := range acl {
 			c.print("'%s,'%s\n: %s", named(csv(a.ID.Scheme)), named(csv(a.ID.ID)), a.Perms.String()) // as jute's class Id prints itself
@@ -99,14 +99,14 @@ func setACL(ctx context.Context, c *call) error {
 	if err == nil && failed > 0 {
 		err = fmt.Errorf("could not set the ACL of %d znodes; %d others were set", failed, set)
 	}
-	c.found = struct {
+	c.result = struct {
 		about
 		Set int `json:"set"`
 	}{of(c.path, nil), set}
 	return err
 }
 
-func identity(parts []string) (zkclient.Identity, error) {
+func parseIdentity(parts []string) (zkclient.Identity, error) {
 	if parts[0] == "" {
 		return zkclient.Identity{}, errors.New("an identity is scheme:credentials, such as digest:user:password")
 	}
@@ -118,7 +118,7 @@ func identity(parts []string) (zkclient.Identity, error) {
 }
 
 func addAuth(ctx context.Context, c *call) error {
-	i, err := identity(c.args)
+	i, err := parseIdentity(c.args)
 	if err != nil {
 		return err
 	}

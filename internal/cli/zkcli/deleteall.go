@@ -15,31 +15,35 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// maxBatch bounds the paths of a batch in bytes, so that it fits into any
-// jute.maxbuffer.
+// This file has deleteall, which deletes a subtree in batches, and the check that refuses to delete znodes that an
+// HBase cluster needs.
+
+// maxBatch limits the total length of the paths in a batch, in bytes, so that the multi fits into any jute.maxbuffer.
 const maxBatch = 256 << 10
 
 func deleteAll(ctx context.Context, c *call) error {
 	switch {
 	case c.path == znode.Root:
 		return errors.New("deleteall / would delete the data of all applications: name a znode")
-	case znodepaths.Within(string(c.path), "/"+znodepaths.Reserved) && !znodepaths.Within(string(c.path), string(znode.Quota)+"/"):
+	case znodepaths.Within(string(c.path), "/"+znodepaths.Reserved) &&
+		!znodepaths.Within(string(c.path), string(znode.Quota)+"/"):
 		return fmt.Errorf("deleteall %s: that znode belongs to the quorum itself; `delquota` removes quotas", c.path)
 	}
-	tree, names, err := c.tree(ctx, c.path)
+	tree, names, err := c.listTree(ctx, c.path)
 	if err != nil {
 		return err
 	}
-	if err := c.spareHBase(ctx, tree, names); err != nil {
+	if err := c.protectHBase(ctx, tree, names); err != nil {
 		return err
 	}
-	batch, _ := c.options.GetInt("batch") // it is one
+	batch, _ := c.options.GetInt("batch") // the flag is an int
 	slices.Reverse(tree)                  // leaves first
 	done := 0
 	for todo := tree; len(todo) > 0; todo = tree[done:] {
 		n := batchSize(todo, batch)
 		if err := c.deleteSome(ctx, todo[:n]); err != nil {
-			return fmt.Errorf("Failed to delete some node(s) in the subtree! %d of %d are gone: %w", done, len(tree), explain(err))
+			return fmt.Errorf("Failed to delete some node(s) in the subtree! %d of %d are gone: %w", done, len(tree),
+				explain(err))
 		}
 		done += n
 		c.progress("deleted", done, len(tree))
@@ -56,12 +60,12 @@ func (c *call) deleteSome(ctx context.Context, paths []znode.Path) error {
 	}
 	err := c.Delete(ctx, paths[0], -1)
 	if errors.Is(err, proto.NoNode) {
-		return nil // somebody else did
+		return nil // another client has deleted it
 	}
 	return err
 }
 
-// batchSize is how many of the paths make a batch.
+// batchSize returns how many of the paths go into the next batch.
 func batchSize(paths []znode.Path, batch int) int {
 	size := 0
 	for n, p := range paths {
@@ -72,9 +76,8 @@ func batchSize(paths []znode.Path, batch int) int {
 	return len(paths)
 }
 
-// tree lists a znode and all below it, parents before children, and the names of
-// the children of each.
-func (c *call) tree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.Path][]string, error) {
+// listTree returns a znode and its descendants, parents before children, and the names of the children of each.
+func (c *call) listTree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.Path][]string, error) {
 	var all []znode.Path
 	names := map[znode.Path][]string{}
 	for todo := []znode.Path{p}; len(todo) > 0; {
@@ -103,22 +106,23 @@ func (c *call) tree(ctx context.Context, p znode.Path) ([]znode.Path, map[znode.
 	return all, names, nil
 }
 
-// often is how many znodes are between two words of progress.
-const often = 1000
+// progressInterval is the number of znodes between two progress messages.
+const progressInterval = 1000
 
-// progress tells how far a long command is, to somebody who looks.
+// progress reports the progress of a long command, if Options.Progress is set.
 func (c *call) progress(what string, n, all int) {
-	if c.o.Progress && (n%often == 0 || n == all && all > often) {
+	if c.o.Progress && (n%progressInterval == 0 || n == all && all > progressInterval) {
 		c.logf("%s %d of %d", what, n, all)
 	}
 }
 
-// irreplaceable matches the znodes that even a stopped HBase needs: its peers, and their queues of WALs and of files.
+// irreplaceable matches the znodes that even a stopped HBase needs: its replication peers, and their queues of WALs and
+// HFiles.
 var irreplaceable = []string{"replication/peers/*", "replication/rs/*/*", "replication/hfile-refs/*/*"}
 
-// spareHBase refuses a deletion that would harm an HBase cluster, unless the command has --force. doomed are the znodes
-// to delete, beginning with the command's own, and names has their children.
-func (c *call) spareHBase(ctx context.Context, doomed []znode.Path, names map[znode.Path][]string) error {
+// protectHBase refuses a deletion that would harm an HBase cluster, unless the command has --force. targets are the
+// znodes to delete, beginning with the command's path, and names holds their children.
+func (c *call) protectHBase(ctx context.Context, targets []znode.Path, names map[znode.Path][]string) error {
 	if c.has("force") {
 		return nil
 	}
@@ -126,13 +130,13 @@ func (c *call) spareHBase(ctx context.Context, doomed []znode.Path, names map[zn
 	for p := c.path; p != znode.Root; p = p.Parent() {
 		parents = append(parents, p)
 	}
-	for _, p := range doomed[1:] {
+	for _, p := range targets[1:] {
 		if marked(names[p]) {
 			parents = append(parents, p)
 		}
 	}
 	for _, parent := range parents {
-		harm, err := c.harm(ctx, parent, doomed)
+		harm, err := c.describeHarm(ctx, parent, targets)
 		if err != nil {
 			return err
 		}
@@ -143,9 +147,9 @@ func (c *call) spareHBase(ctx context.Context, doomed []znode.Path, names map[zn
 	return nil
 }
 
-// harm says why the cluster at parent needs the doomed znodes, and what to do instead. It returns "" if it does not,
-// or if nothing proves that parent is HBase's: other programs have a master, too.
-func (c *call) harm(ctx context.Context, parent znode.Path, doomed []znode.Path) (string, error) {
+// describeHarm returns why the cluster at parent needs the znodes in targets, and what to do instead. It returns "" if
+// it does not need them, or if nothing proves that parent belongs to HBase: other programs have a master znode too.
+func (c *call) describeHarm(ctx context.Context, parent znode.Path, targets []znode.Path) (string, error) {
 	names, _, err := c.Children(ctx, parent, false)
 	if errors.Is(err, proto.NoNode) || errors.Is(err, proto.NoAuth) || err == nil && !marked(names) {
 		return "", nil
@@ -160,14 +164,14 @@ func (c *call) harm(ctx context.Context, parent znode.Path, doomed []znode.Path)
 	}
 	const running = "is running (it has %s) and needs that znode; stop it first"
 	switch {
-	case !slices.ContainsFunc(names, isHBasesAlone) && !slices.ContainsFunc(servers, isServerName):
+	case !slices.ContainsFunc(names, isUniqueToHBase) && !slices.ContainsFunc(servers, isServerName):
 		return "", nil
 	case slices.Contains(names, "master"):
 		return fmt.Sprintf(running, "a master"), nil
-	case len(servers) > 0, hidden: // what may not be read may live
+	case len(servers) > 0, hidden: // if the list is not readable, assume that servers are alive
 		return fmt.Sprintf(running, "region servers"), nil
 	}
-	for _, p := range doomed {
+	for _, p := range targets {
 		if below, ok := strings.CutPrefix(string(p), string(parent)+"/"); ok && isIrreplaceable(below) {
 			return fmt.Sprintf("keeps its replication peers and queues nowhere else, such as %s; use remove_peer in "+
 				"HBase's shell", p), nil
@@ -176,7 +180,7 @@ func (c *call) harm(ctx context.Context, parent znode.Path, doomed []znode.Path)
 	return "", nil
 }
 
-func isHBasesAlone(name string) bool { return slices.Contains(znodepaths.DeepMarks(), name) }
+func isUniqueToHBase(name string) bool { return slices.Contains(znodepaths.DeepMarks(), name) }
 
 func isServerName(name string) bool {
 	_, err := payload.ParseServerName(name)

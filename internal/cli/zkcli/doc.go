@@ -1,4 +1,4 @@
-// Package zk is `hquorum zk`, the command line that a user of ZooKeeper has: the
+// Package zkcli is `hquorum zk`, the command line that a user of ZooKeeper has: the
 // commands of zkCli by their names and options, one at a time, from a script or at a
 // prompt, at any server of ZooKeeper's protocol.
 //

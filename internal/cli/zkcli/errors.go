@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// words holds two texts for each error code: zkCli's message, and our advice.
-var words = map[proto.Code][2]string{
+// errorTexts holds two texts for each error code: zkCli's message, and our advice.
+var errorTexts = map[proto.Code][2]string{
 	proto.NoNode:                       {"Node does not exist: ", "`ls` of its parent shows what exists"},
 	proto.NodeExists:                   {"Node already exists: ", "`set` changes its data"},
 	proto.NotEmpty:                     {"Node not empty: ", "`deleteall` also deletes its children"},
@@ -34,15 +34,15 @@ var words = map[proto.Code][2]string{
 
 const loginAdvice = "this server requires a login (enforce.auth.schemes): use --zk-sasl-user, --zk-cert or --zk-auth"
 
-// explain turns an error of the quorum into one that says what to do.
+// explain turns an error from the quorum into one with zkCli's message and our advice.
 func explain(err error) error {
 	var refused *zkclient.Error
-	var already *reworded
+	var already *rewordedError
 	switch {
 	case errors.As(err, &already):
 	case errors.As(err, &refused):
-		if w, ok := words[refused.Code]; ok {
-			return &reworded{strings.TrimRight(w[0]+string(refused.Path), " ") + "; " + w[1], err}
+		if w, ok := errorTexts[refused.Code]; ok {
+			return &rewordedError{strings.TrimRight(w[0]+string(refused.Path), " ") + "; " + w[1], err}
 		}
 		return fmt.Errorf("the quorum refused the request: %w", err)
 	case errors.Is(err, zkclient.ErrExpired):
@@ -59,13 +59,14 @@ func explain(err error) error {
 // jute.maxbuffer.
 const largeRequestBytes = 1<<20 - 1<<10
 
-// explainRefusal adds likely causes to an error: the size of a large request to a lost connection, the guard to its
-// refusals, and the client's identities to a permission error, if the server reports them.
+// explainRefusal adds the likely cause to an error. For a lost connection that is the size of a large request, and for
+// a refusal by the guard it is the guard. To a permission error it adds the client's identities, if the server reports
+// them.
 func (c *call) explainRefusal(ctx context.Context, err error) error {
 	if size := len(strings.Join(c.args, "")); size > largeRequestBytes && errors.Is(err, zkclient.ErrConnectionLoss) {
 		return fmt.Errorf("%w; the request has %d bytes, and servers refuse requests longer than their jute.maxbuffer (--jute-maxbuffer), which is 1048575 by default", err, size)
 	}
-	if other := c.guarded(ctx, err); other != nil {
+	if other := c.explainGuard(ctx, err); other != nil {
 		return other
 	}
 	if !errors.Is(err, proto.NoAuth) || c.Session == nil {
@@ -82,48 +83,49 @@ func (c *call) explainRefusal(ctx context.Context, err error) error {
 	if len(names) == 0 {
 		names = []string{"anonymous"}
 	}
-	return &reworded{err.Error() + "; you are " + strings.Join(names, " and "), err}
+	return &rewordedError{err.Error() + "; you are " + strings.Join(names, " and "), err}
 }
 
-// reworded wraps an error and replaces its text.
-type reworded struct {
-	text string
-	of   error
+// rewordedError wraps an error and replaces its text.
+type rewordedError struct {
+	text  string
+	cause error
 }
 
-func (t *reworded) Error() string { return t.text }
-func (t *reworded) Unwrap() error { return t.of }
+func (t *rewordedError) Error() string { return t.text }
+func (t *rewordedError) Unwrap() error { return t.cause }
 
-// These texts explain the guard's refusals, for which the protocol has only codes that mean something else.
+// These texts explain the guard's refusals, which arrive with error codes that normally mean something else.
 const (
-	guardsServer = "; hquorum's guard (--guard) refuses it, not the ACL: the server that created this znode is alive. " +
-		"Stop that server to remove the znode; the super user can still delete it"
-	guardsContent = "; HBase could not read this data, so hquorum's guard (--guard) refuses it. " +
+	guardLiveServerText = "; hquorum's guard (--guard) refuses it, not the ACL: the server that created this znode " +
+		"is alive. Stop that server to remove the znode; the super user can still delete it"
+	guardBadDataText = "; HBase could not read this data, so hquorum's guard (--guard) refuses it. " +
 		"The server's log says what is wrong; the super user can still write it"
 )
 
-// guarded rewords err, which explain has already processed, if the guard has caused it. Otherwise it returns nil.
-func (c *call) guarded(ctx context.Context, err error) error {
+// explainGuard rewords err, which explain has already processed, if the guard has caused it. Otherwise it returns nil.
+func (c *call) explainGuard(ctx context.Context, err error) error {
 	var refused *zkclient.Error
 	if c.Session == nil || !errors.As(err, &refused) || !isGuarded(refused.Path) {
 		return nil
 	}
-	why := guardsContent
+	why := guardBadDataText
 	switch refused.Code {
 	case proto.BadArguments:
 	case proto.NoAuth:
-		if !c.anybodyDeletes(ctx, refused.Path.Parent()) {
+		if !c.worldCanDelete(ctx, refused.Path.Parent()) {
 			return nil
 		}
-		why = guardsServer
+		why = guardLiveServerText
 	default:
 		return nil
 	}
-	return &reworded{strings.Replace(err.Error(), explain(refused).Error(), "Refused : "+string(refused.Path)+why, 1), err}
+	text := strings.Replace(err.Error(), explain(refused).Error(), "Refused : "+string(refused.Path)+why, 1)
+	return &rewordedError{text, err}
 }
 
-// anybodyDeletes reports whether the ACL of parent lets everybody delete its children.
-func (c *call) anybodyDeletes(ctx context.Context, parent znode.Path) bool {
+// worldCanDelete reports whether the ACL of parent lets everybody delete its children.
+func (c *call) worldCanDelete(ctx context.Context, parent znode.Path) bool {
 	acl, _, err := c.ACL(ctx, parent)
 	return err == nil && slices.ContainsFunc(acl, func(a znode.ACL) bool { return a.ID.Scheme == "world" && a.Perms&znode.Delete != 0 })
 }

@@ -17,17 +17,19 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-// TestGuarded checks that the guard's refusals and missing permissions are not mistaken for each other.
-func TestGuarded(t *testing.T) {
-	server, err := zkserver.New(t.Context(), zkserver.Config{Guard: shimsource.Guard(new(guard.Policy))}, memstore.New())
+func TestGuardRefusalsAreDistinctFromACLDenials(t *testing.T) {
+	server, err := zkserver.New(t.Context(), zkserver.Config{Guard: shimsource.Guard(new(guard.Policy))},
+		memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Close()
 	hbase := sourcetest.Connect(t, server.Dial)
 	defer hbase.Close()
-	sourcetest.Create(t, hbase, "/hbase", "/hbase/rs", "/hbase/backup-masters", "/secure", "/secure/rs", "/secure/backup-masters")
-	data := payload.Encode("master:16000", payload.Master{Server: payload.ServerName{Host: "m1", Port: 16000, StartCode: 1}})
+	sourcetest.Create(t, hbase, "/hbase", "/hbase/rs", "/hbase/backup-masters", "/secure", "/secure/rs",
+		"/secure/backup-masters")
+	data := payload.Encode("master:16000",
+		payload.Master{Server: payload.ServerName{Host: "m1", Port: 16000, StartCode: 1}})
 	for _, parent := range []string{"/hbase", "/secure"} {
 		if _, err := hbase.Create(parent+"/master", data, gozk.FlagEphemeral, gozk.WorldACL(gozk.PermAll)); err != nil {
 			t.Fatal(err)
@@ -50,27 +52,32 @@ func TestGuarded(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := zkcli.Run(t.Context(), zkcli.Options{
-			Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Command: strings.Fields(test.command), Out: &out, Err: &out,
+			Client:  zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second},
+			Command: strings.Fields(test.command), Out: &out, Err: &out,
 		})
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "Refused") != test.guard || test.guard && strings.Contains(err.Error(), "you are") {
+		if err == nil || !strings.Contains(err.Error(), test.want) ||
+			strings.Contains(err.Error(), "Refused") != test.guard ||
+			test.guard && strings.Contains(err.Error(), "you are") {
 			t.Errorf("%s: %v, want %q", test.command, err, test.want)
 		}
 	}
 }
 
-// TestTooLarge checks that the command names the likely cause when a server silently closes the connection after a
-// request that is too long.
-func TestTooLarge(t *testing.T) {
+// TestTooLargeRequestNamesJuteMaxbuffer checks that the command names the likely cause when a server silently closes
+// the connection after a request that is too long.
+func TestTooLargeRequestNamesJuteMaxbuffer(t *testing.T) {
 	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Close()
 	err = zkcli.Run(t.Context(), zkcli.Options{
-		Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second}, Out: t.Output(), Err: t.Output(),
+		Client: zkclient.Options{Dial: server.Dial, CallTimeout: 5 * time.Second, Timeout: 10 * time.Second},
+		Out:    t.Output(), Err: t.Output(),
 		In: strings.NewReader("create /large " + strings.Repeat("a", 1<<20)),
 	})
-	if err == nil || !strings.Contains(err.Error(), "1048582 bytes, and servers refuse requests longer than their jute.maxbuffer") {
+	if err == nil ||
+		!strings.Contains(err.Error(), "1048582 bytes, and servers refuse requests longer than their jute.maxbuffer") {
 		t.Error(err)
 	}
 }

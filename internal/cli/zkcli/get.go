@@ -31,7 +31,7 @@ func get(ctx context.Context, c *call) error {
 		return err
 	}
 	if c.has("raw") {
-		c.found = printed
+		c.result = alreadyPrinted
 		_, err := c.out.Write(data)
 		return err
 	}

@@ -84,7 +84,8 @@ func (l liar) tell(t *testing.T, script string, command ...string) string {
 	t.Helper()
 	var out, complaints bytes.Buffer
 	o := Options{
-		Client: zkclient.Options{Dial: l.dial, CallTimeout: 2 * time.Second, Timeout: 10 * time.Second}, In: strings.NewReader(script), Command: command,
+		Client: zkclient.Options{Dial: l.dial, CallTimeout: 2 * time.Second, Timeout: 10 * time.Second},
+		In:     strings.NewReader(script), Command: command,
 		Out: &out, Err: &complaints, KeepGoing: true,
 	}
 	if len(command) > 0 {
@@ -184,7 +185,8 @@ func everything() []string { return append([]string{"ls -R /a"}, asked...) }
 // paths are what completes a path.
 func (l liar) paths(t *testing.T) []string {
 	l.code = proto.OK
-	return Complete(t.Context(), Options{Client: zkclient.Options{Dial: l.dial, CallTimeout: time.Second, Timeout: 10 * time.Second}, Out: io.Discard, Err: io.Discard}, []string{"ls", "/"})
+	return Complete(t.Context(), Options{Client: zkclient.Options{Dial: l.dial, CallTimeout: time.Second,
+		Timeout: 10 * time.Second}, Out: io.Discard, Err: io.Discard}, []string{"ls", "/"})
 }
 
 // CVE-2016-5017, TestOverlongLines: a line, a word, a path or an option may be as long

@@ -31,7 +31,7 @@ func ls(ctx context.Context, c *call) error {
 	})
 }
 
-// lsAll prints paths as they are found, but for Options.Format.
+// lsAll lists a subtree. It prints each path as it is found, unless Options.Format is set.
 func (c *call) lsAll(ctx context.Context, p znode.Path, watch bool) error {
 	paths := []znode.Path{}
 	err := c.visit(ctx, p, watch, nil, func(p znode.Path) error {
@@ -42,16 +42,16 @@ func (c *call) lsAll(ctx context.Context, p znode.Path, watch bool) error {
 		}
 		return nil
 	})
-	c.found = struct {
+	c.result = struct {
 		about
 		Paths []znode.Path `json:"paths"`
 	}{of(p, nil), paths}
 	return err
 }
 
-// visit calls do for a znode, then for its children by name, then for what is below each, as zkCli does. If prepare is
-// set, it gets each znode before that is listed. Znodes that are deleted meanwhile are left out. Those that may not be
-// read are logged, and cause an error at the end.
+// visit calls do for a znode, then for its children in order of name, then for the subtree of each child, as zkCli
+// does. If prepare is not nil, it is called with each batch of znodes before their children are listed. Znodes that are
+// deleted meanwhile are skipped. Unreadable ones are logged, and cause an error at the end.
 func (c *call) visit(
 	ctx context.Context, p znode.Path, watch bool, prepare func([]znode.Path) error, do func(znode.Path) error,
 ) error {
@@ -89,7 +89,8 @@ func (c *call) visit(
 		return err
 	}
 	if hidden > 0 {
-		return fmt.Errorf("%snot all that is below %s could be read (%d left out); %s", words[proto.NoAuth][0], p, hidden, words[proto.NoAuth][1])
+		return fmt.Errorf("%snot all that is below %s could be read (%d left out); %s", errorTexts[proto.NoAuth][0], p,
+			hidden, errorTexts[proto.NoAuth][1])
 	}
 	return nil
 }

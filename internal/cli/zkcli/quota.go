@@ -189,7 +189,7 @@ func (c *call) putQuota(ctx context.Context, p znode.Path, wanted track) error {
 	if !fresh {
 		_, err = c.Set(ctx, at.Child(limitsName), []byte(limits.String()), -1)
 	}
-	c.found = struct {
+	c.result = struct {
 		about
 		Limits track `json:"limits"`
 		Stats  track `json:"stats"`

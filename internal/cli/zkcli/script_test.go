@@ -8,8 +8,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// TestSavedScripts checks that a script runs in any Unicode encoding.
-func TestSavedScripts(t *testing.T) {
+func TestScriptsRunInAnyUnicodeEncoding(t *testing.T) {
 	const script = "help quit\r\n# für alle\r\nhistory\r\n"
 	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(script)
 	if err != nil {
@@ -34,7 +33,8 @@ func TestSavedScripts(t *testing.T) {
 func TestLatin1Script(t *testing.T) {
 	var errOut strings.Builder
 	err := Run(t.Context(), Options{In: strings.NewReader("# f\xfcr alle\nhelp f\xfcr\n"), Out: t.Output(), Err: &errOut})
-	if said := errOut.String(); err == nil || strings.Contains(said, "line 1") || !strings.Contains(said, "line 2: not in UTF-8") {
-		t.Errorf("%q, %v", said, err)
+	if stderr := errOut.String(); err == nil || strings.Contains(stderr, "line 1") ||
+		!strings.Contains(stderr, "line 2: not in UTF-8") {
+		t.Errorf("got %q, %v; want an error, and a warning only for line 2", stderr, err)
 	}
 }

@@ -56,10 +56,10 @@ type shell struct {
 	host     string            // for the prompt and for messages
 	history  []string          // the commands of this run, numbered as for redo
 	muted    atomic.Bool
-	eventsMu sync.Mutex
+	eventsMu sync.Mutex          // guards events
 	events   chan zkclient.Event // receives events while watch runs; otherwise nil
 	closed   bool                // after close, only connect opens a session
-	found    any                 // the result, for Options.Format
+	result   any                 // the result, for Options.Format
 	clusters map[znode.Path]bool // the parent znodes of the clusters seen so far
 	quit     bool
 }
@@ -70,30 +70,30 @@ func Run(ctx context.Context, o Options) error {
 	defer s.close()
 	switch {
 	case len(o.Command) > 0:
-		return printable(s.once(ctx, o.Command))
+		return printable(s.runOnce(ctx, o.Command))
 	case o.Terminal:
 		return printable(s.runPrompt(ctx))
 	}
 	return printable(s.script(ctx))
 }
 
-// once runs a single command.
-func (s *shell) once(ctx context.Context, words []string) error {
+// runOnce runs a single command.
+func (s *shell) runOnce(ctx context.Context, words []string) error {
 	err := s.run(ctx, words)
-	if err == nil && s.o.Format != nil && s.found != printed {
-		if s.found == nil {
-			s.found = map[string]bool{"ok": true}
+	if err == nil && s.o.Format != nil && s.result != alreadyPrinted {
+		if s.result == nil {
+			s.result = map[string]bool{"ok": true}
 		}
 		var body []byte
-		if body, err = json.Marshal(s.found); err == nil {
+		if body, err = json.Marshal(s.result); err == nil {
 			err = s.o.Format(s.out, []byte(escapeControls(string(body))))
 		}
 	}
 	return errors.Join(err, s.out.flush())
 }
 
-// printed is the value of shell.found for a command that has printed its own result.
-var printed any = struct{ printed bool }{true}
+// alreadyPrinted is the value of shell.result for a command that has printed its own result.
+var alreadyPrinted any = struct{ printed bool }{true}
 
 // logf prints a message on Options.Err.
 func (s *shell) logf(format string, args ...any) {

@@ -64,7 +64,7 @@ func printable(err error) error {
 	if text = escapeControls(text); text == err.Error() {
 		return err
 	}
-	return &reworded{text, err}
+	return &rewordedError{text, err}
 }
 
 // output is what commands and events write to, whole lines at a time.

@@ -139,7 +139,7 @@ func (c *call) print(format string, args ...any) {
 
 // printResult prints the result: for people by show, or v in Options.Format.
 func (c *call) printResult(v any, show func()) error {
-	c.found = v
+	c.result = v
 	if c.o.Format == nil {
 		show()
 	}

@@ -33,8 +33,8 @@ func addWatch(ctx context.Context, c *call) error {
 	return err
 }
 
-// watch adds a persistent watch. forget removes it, unless the session already had it.
-func (c *call) watch(ctx context.Context) (forget func(), err error) {
+// watch adds a persistent watch. Calling remove removes it, unless the session already had it.
+func (c *call) watch(ctx context.Context) (remove func(), err error) {
 	all, err := c.mode()
 	if err != nil {
 		return nil, err
@@ -43,9 +43,9 @@ func (c *call) watch(ctx context.Context) (forget func(), err error) {
 	if all {
 		which = proto.WatcherPersistentRecursive
 	}
-	there := c.Watches(c.path, all)
+	existed := c.Watches(c.path, all)
 	return func() {
-		if !there {
+		if !existed {
 			_ = c.RemoveWatches(context.WithoutCancel(ctx), c.path, which, false) // otherwise it ends with the session
 		}
 	}, c.AddWatch(ctx, c.path, all)
@@ -57,16 +57,16 @@ const maxQueuedEvents = 1024
 func watchPath(ctx context.Context, c *call) error {
 	most, _ := c.options.GetInt("events") // the flag is an int
 	events := make(chan zkclient.Event, maxQueuedEvents)
-	c.found = printed
+	c.result = alreadyPrinted
 	c.sendEventsTo(events)
 	defer c.sendEventsTo(nil)
-	forget, err := c.watch(ctx)
+	remove, err := c.watch(ctx)
 	if err != nil {
 		return err
 	}
 	if len(c.o.Command) == 0 {
 		c.logf("waiting for events; press Ctrl-C to stop")
-		defer forget()
+		defer remove()
 	}
 	return c.wait(ctx, events, most)
 }

@@ -32,7 +32,8 @@ func create(ctx context.Context, c *call) error {
 	}
 	made, err := c.Create(ctx, p, data, acl, mode, ttl)
 	if errors.Is(err, proto.NoNode) {
-		return &reworded{fmt.Sprintf("Node does not exist: %s; its parent %s has to be created first", p, p.Parent()), err}
+		return &rewordedError{fmt.Sprintf("Node does not exist: %s; its parent %s has to be created first", p,
+			p.Parent()), err}
 	}
 	if err != nil {
 		return err
@@ -102,7 +103,7 @@ func set(ctx context.Context, c *call) error {
 }
 
 func deleteOne(ctx context.Context, c *call) error {
-	if refusal := c.spareHBase(ctx, []znode.Path{c.path}, nil); refusal != nil {
+	if refusal := c.protectHBase(ctx, []znode.Path{c.path}, nil); refusal != nil {
 		if _, err := c.Exists(ctx, c.path, false); errors.Is(err, proto.NoNode) {
 			return err
 		}
