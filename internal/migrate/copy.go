@@ -24,7 +24,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// CopyOptions name the ZooKeeper to copy, and say how to reach it.
+// This file makes the initial copy: it finds the ZooKeeper's servers or checks its files, and fetches the whole tree
+// into the store. copy_follower.go keeps the copy up to date.
+
+// CopyOptions specify which ZooKeeper to copy, and how to reach it.
 type CopyOptions struct {
 	// Client configures a client of the ZooKeeper. It lists all servers of the ensemble.
 	Client zkclient.Options
@@ -41,26 +44,27 @@ type CopyOptions struct {
 // servers returns the ZooKeeper's addresses, for messages.
 func (o *CopyOptions) servers() string { return strings.Join(o.Client.Servers, ",") }
 
-// Copy is a server's copy of a ZooKeeper.
+// Copy is a server's copy of a ZooKeeper. Only the goroutine that calls Prepare or Run writes its fields. Activity may
+// run on any goroutine, so it reads only the atomic ones.
 type Copy struct {
 	CopyOptions
-	replace  mirror.Replace // what the next call of ensureCopy does with an existing copy
-	ensemble *ensemble.Ensemble
-	follow   mirror.Join
+	replace  mirror.Replace     // what the next call of ensureCopy does with an existing copy
+	ensemble *ensemble.Ensemble // nil until setSource is called
+	join     mirror.Join        // follows the ensemble or the files; set together with ensemble
 	store    store.Store
 	turn     *mirror.Turn // nil while another server copies
 
-	following atomic.Pointer[mirror.Mirror] // the last one
-	moving    atomic.Bool
+	lastMirror atomic.Pointer[mirror.Mirror] // the latest Mirror, which may have stopped
+	moving     atomic.Bool                   // a cutover other than a dry run is in progress
 }
 
-// Activity returns stage.Moving or Copying if this server does that now, and otherwise "". It is safe for
-// concurrent use, and c may be nil.
+// Activity returns Moving or Copying if this server is doing that now, and otherwise "". It is safe for concurrent use,
+// and c may be nil.
 func (c *Copy) Activity() State {
 	if c == nil {
 		return ""
 	}
-	switch m := c.following.Load(); {
+	switch m := c.lastMirror.Load(); {
 	case c.moving.Load():
 		return Moving
 	case m != nil && m.Status().Connected:
@@ -111,12 +115,12 @@ func (c *Copy) discover(ctx context.Context) error {
 func (c *Copy) setSource(v ensemble.Voters) error {
 	if c.Dir != "" {
 		c.ensemble = ensemble.New(ensemble.Voters{Servers: []ensemble.Server{{Election: c.Client.Servers[0]}}}, nil)
-		c.follow = mirror.Read(c.Dir, persistence.Options{Logs: c.Logs})
+		c.join = mirror.Read(c.Dir, persistence.Options{Logs: c.Logs})
 		return nil
 	}
 	dialer, err := c.Dialer()
 	c.ensemble = ensemble.New(v, dialer)
-	c.follow = mirror.Observe(c.ensemble.Dial, c.ensemble.Update)
+	c.join = mirror.Observe(c.ensemble.Dial, c.ensemble.Update)
 	return err
 }
 
@@ -150,7 +154,7 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 	case errors.Is(err, mirror.ErrNewer):
 		return fmt.Errorf("%w: the ZooKeepers may run on old data. To keep this tree, stop them, and run hquorum "+
 			"stay or hquorum leave. To delete it and copy the ZooKeeper anyway, add --anew, or %s", err,
-			startOver)
+			startOverAdvice)
 	case errors.Is(err, observer.ErrNoGreeting):
 		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
 			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)
@@ -161,12 +165,12 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 // initialJoin returns a Join that fetches the whole tree. It logs how much has arrived, until copied is called.
 func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func()) {
 	var done atomic.Bool
-	come := snapshot.Progress(log, "%d MB received", 1<<20)
+	logProgress := snapshot.Progress(log, "%d MB received", 1<<20)
 	dial := func(ctx context.Context) (net.Conn, error) {
 		conn, err := c.ensemble.Dial(ctx)
 		return &countedConn{Conn: conn, report: func(bytes int) {
 			if !done.Load() {
-				come(bytes)
+				logProgress(bytes)
 			}
 		}}, err
 	}
@@ -178,7 +182,7 @@ func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func())
 				return nil, nil, err
 			}
 		}
-		source := c.follow
+		source := c.join
 		if c.Dir == "" {
 			source = mirror.Observe(dial, c.ensemble.Update)
 		}
@@ -187,10 +191,11 @@ func (c *Copy) initialJoin(log zerolog.Logger) (join mirror.Join, copied func())
 	return join, func() { done.Store(true) }
 }
 
-// retry returns a Join that keeps trying if the options are proven to work. Otherwise it only outlasts a dropped
-// connection or a short election. Unreadable files, or a leader that does not greet us, need other options.
+// retry wraps join in a Join that retries. If the options are known to work (proven), it retries until ctx ends.
+// Otherwise it makes a few attempts, enough to outlast a dropped connection or a short election. It makes only one if
+// the files cannot be read or the leader refuses the handshake, because those need different options.
 func (o *CopyOptions) retry(join mirror.Join, proven bool, log zerolog.Logger) mirror.Join {
-	const attempts = 3 // each may cost the leader a snapshot
+	const attempts = 3 // each may make the leader send a whole snapshot
 	return func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 		for attempt := 1; ; attempt++ {
 			stream, tree, err := join(ctx, last)
@@ -207,14 +212,14 @@ func (o *CopyOptions) retry(join mirror.Join, proven bool, log zerolog.Logger) m
 // countedConn reports the total number of bytes read from a connection.
 type countedConn struct {
 	net.Conn
-	all    int
+	total  int
 	report func(bytes int)
 }
 
 func (c *countedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.all += n
-	c.report(c.all)
+	c.total += n
+	c.report(c.total)
 	return n, err
 }
 
@@ -236,7 +241,8 @@ func (c *Copy) checkFiles(ctx context.Context, log zerolog.Logger) error {
 	err = c.Probe(ctx)
 	switch {
 	case err != nil && copied:
-		log.Warn().Err(err).Msg("the ZooKeeper does not answer, so hquorum cannot check that --zk-data-dir is its data directory")
+		log.Warn().Err(err).
+			Msg("the ZooKeeper does not answer, so hquorum cannot check that --zk-data-dir is its data directory")
 		return nil
 	case err != nil:
 		return fmt.Errorf("%w; if the ZooKeeper has stopped for good, use `hquorum import`", err)

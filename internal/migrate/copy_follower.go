@@ -24,21 +24,27 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// follower keeps a copy up to date until the copy replaces the ensemble. If several servers share a store, one
-// copies and the others stand by.
+// This file is the run loop of a server that holds a copy. The server stands by until it has the mirror.Turn, then
+// copies, and runs a cutover for each request to move.
+
+// follower keeps a copy up to date until the copy replaces the ensemble. If several servers share a store, one copies
+// and the others stand by.
+//
+// The goroutine of Copy.Run owns the mutable fields. Request handlers reach it only through moves and ended. Every
+// request that it receives gets exactly one result.
 type follower struct {
 	*Copy
 	Host
-	server *zkserver.Server
-	config config.Options        // the server's configuration
-	free   func() (int64, error) // see cutover
-	log    zerolog.Logger
+	server    *zkserver.Server
+	config    config.Options        // the server's configuration
+	freeBytes func() (int64, error) // see cutover.Free
+	log       zerolog.Logger
 
 	opened  bool // Open was called
 	moves   chan *moveRequest
 	pending *moveRequest  // a request that waits until this server copies
 	ended   chan struct{} // closed when run returns
-	why     error         // why run returned; valid once ended is closed
+	endErr  error         // why run returned; valid once ended is closed
 }
 
 // Host is the server that holds a Copy.
@@ -46,7 +52,7 @@ type Host struct {
 	// Open starts serving clients as soon as the tree is hquorum's, and the local ZooKeeper has released its ports.
 	// It calls report with the reason if it has to wait for a port.
 	Open func(ctx context.Context, report func(error))
-	// Moved, Members and Logins are as in cutover.
+	// Moved, Members and Logins are passed on to the fields of cutover with the same names.
 	Moved   func(from, until time.Time)
 	Members func() *membership.Membership
 	Logins  Logins
@@ -75,9 +81,9 @@ func (c *Copy) Run(ctx context.Context, s *instance.Instance, o config.Options, 
 		ended:  make(chan struct{}),
 	}
 	if o.Embedded() {
-		f.free = func() (int64, error) { return backend.Free(o.DataDir) }
+		f.freeBytes = func() (int64, error) { return backend.Free(o.DataDir) }
 	}
-	takeOrders(s.Backend, f.move)
+	registerMoveHandlers(s.Backend, f.move)
 	err := f.run(ctx)
 	if ctx.Err() != nil {
 		err = nil // a requested stop is not an error
@@ -86,18 +92,18 @@ func (c *Copy) Run(ctx context.Context, s *instance.Instance, o config.Options, 
 	return err
 }
 
-// end fails the waiting requests to move with why, and lets another server copy.
+// end fails the waiting requests to move with the error why, and lets another server copy.
 func (f *follower) end(why error) {
-	f.why = why
+	f.endErr = why
 	close(f.ended)
 	if f.pending != nil {
 		f.pending.err <- why
 	}
-	f.leaveTurn()
+	f.releaseTurn()
 }
 
-// leaveTurn lets another server copy.
-func (f *follower) leaveTurn() {
+// releaseTurn lets another server copy.
+func (f *follower) releaseTurn() {
 	if f.turn != nil {
 		f.turn.End()
 		f.turn = nil
@@ -123,21 +129,22 @@ func (f *follower) run(ctx context.Context) error {
 			f.replace = mirror.ReplaceOlder
 			continue
 		case errors.Is(err, mirror.ErrDiffers):
-			return fmt.Errorf("%w. The ZooKeeper is not affected. To copy it again, %s", err, startOver)
+			return fmt.Errorf("%w. The ZooKeeper is not affected. To copy it again, %s", err, startOverAdvice)
 		case errors.Is(err, mirror.ErrTaken), store.Unanswered(err):
 		case err != nil:
 			return err
 		}
-		f.leaveTurn()
+		f.releaseTurn()
 	}
 	if !f.opened { // another server has made the move
-		f.leaveTurn()
+		f.releaseTurn()
 		f.Open(ctx, func(err error) { f.log.Warn().Err(err).Msg("waiting for the address") })
 	}
 	return nil
 }
 
-// awaitZooKeeper waits while the quorum has left and no ZooKeeper serves, so that the operator can still cancel.
+// awaitZooKeeper waits after `hquorum leave` until a ZooKeeper serves, so that the operator can still cancel until
+// then.
 func (f *follower) awaitZooKeeper(ctx context.Context) {
 	if !f.server.Left() {
 		return
@@ -192,15 +199,16 @@ func (f *follower) takeTurn(ctx context.Context) (*mirror.Turn, error) {
 	return turn, err
 }
 
-// perform answers a request. During a real move, no other server can seize the turn.
+// perform runs the cutover for a request, and sends its result. Unless it is a dry run, no other server can seize the
+// turn meanwhile.
 func (f *follower) perform(ctx context.Context, mover *cutover, r *moveRequest) {
 	if !r.options.DryRun {
 		release, err := mover.Mirror.Hold(ctx)
 		if err != nil {
-			r.err <- fmt.Errorf("%w; try again: %w", errProblems, err)
+			r.err <- fmt.Errorf("%w; try again: %w", errChecksFailed, err)
 			return
 		}
-		defer release() // after the answer, because it waits for etcd
+		defer release() // only after the result is sent, because it waits for etcd
 		f.moving.Store(true)
 		defer f.moving.Store(false)
 	}
@@ -221,7 +229,7 @@ func (f *follower) copy(ctx context.Context) error {
 	}
 	f.log.Info().Strs("zk", f.Client.Servers).
 		Msg("following the ZooKeeper; to replace it with this copy, run hquorum move")
-	f.following.Store(m)
+	f.lastMirror.Store(m)
 	halted := make(chan struct{})
 	var ended error
 	go func() {
@@ -230,12 +238,12 @@ func (f *follower) copy(ctx context.Context) error {
 	}()
 	stop := func() { halt(); <-halted }
 	defer stop()
-	mover := f.mover(ctx, m, stop)
+	mover := f.newCutover(ctx, m, stop)
 	for began := time.Now(); f.server.Source() != nil; {
 		// Give the mirror time to connect, or the move's checks would report a problem.
 		ready := m.Status().Connected || time.Since(began) > 3*time.Second
 		if r := f.pending; r != nil && ready {
-			if !m.HasTurn(ctx) { // an idle copier does not notice that it has lost it
+			if !m.HasTurn(ctx) { // an idle copier does not notice that it has lost the turn
 				return mirror.ErrTaken
 			}
 			f.pending = nil
@@ -266,7 +274,7 @@ func (f *follower) requests() <-chan *moveRequest {
 func (f *follower) mirror(ctx context.Context) (*mirror.Mirror, error) {
 	m, err := mirror.New(ctx, f.server, func(ctx context.Context, last znode.Zxid,
 	) (mirror.Stream, *datatree.Tree, error) {
-		return f.follow(ctx, last)
+		return f.join(ctx, last)
 	}, f.turn)
 	if err != nil {
 		return nil, err
@@ -284,15 +292,15 @@ func (f *follower) mirror(ctx context.Context) (*mirror.Mirror, error) {
 	return m, err
 }
 
-// mover returns a RequestMove for m. The RequestMove calls halt to stop m from copying.
-func (f *follower) mover(ctx context.Context, m *mirror.Mirror, halt func()) *cutover {
+// newCutover returns a cutover for m. The cutover calls halt to stop m from copying.
+func (f *follower) newCutover(ctx context.Context, m *mirror.Mirror, halt func()) *cutover {
 	mover := &cutover{
 		Config:   f.config,
 		Server:   f.server,
 		Mirror:   m,
 		Ensemble: f.ensemble,
 		Client:   f.Client,
-		Free:     f.free,
+		Free:     f.freeBytes,
 		Halt:     halt,
 		Moved:    f.Moved,
 		Members:  f.Members,
@@ -326,7 +334,7 @@ func (f *follower) move(ctx context.Context, o CutoverOptions, report func(Event
 	case <-time.After(timeouts.Silence):
 		return errors.New("try again later: the server is waiting for ZooKeeper or etcd, and its log says why")
 	case <-f.ended:
-		return f.why
+		return f.endErr
 	case <-ctx.Done():
 		return ctx.Err()
 	}

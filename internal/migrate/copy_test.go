@@ -48,11 +48,11 @@ func TestCopyIsRetried(t *testing.T) {
 	}
 }
 
-// moved is what a move leaves in the store.
-var moved = store.Txn{Ops: []store.Op{{Key: record.ReturnKey, Value: []byte("a:1")}}}
+// movedTxn is what a move leaves in the store.
+var movedTxn = store.Txn{Ops: []store.Op{{Key: record.ReturnKey, Value: []byte("a:1")}}}
 
 // If another server has already made the move when a server gets the turn to copy, it goes on to serve clients.
-func TestCopyOfWhatHasMoved(t *testing.T) {
+func TestFollowerServesClientsAfterAnotherServerHasMoved(t *testing.T) {
 	st := memstore.New()
 	defer st.Close()
 	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop()}, st)
@@ -60,7 +60,7 @@ func TestCopyOfWhatHasMoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	if _, err := st.Commit(t.Context(), moved); err != nil {
+	if _, err := st.Commit(t.Context(), movedTxn); err != nil {
 		t.Fatal(err)
 	}
 	opened := 0
@@ -75,7 +75,7 @@ func TestCopyOfWhatHasMoved(t *testing.T) {
 }
 
 // A request to move fails at once while the copy is being replaced.
-func TestMoveWhileCopied(t *testing.T) {
+func TestMoveFailsWhileTheCopyIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		st := memstore.New()
 		defer st.Close()
@@ -85,7 +85,8 @@ func TestMoveWhileCopied(t *testing.T) {
 		}
 		defer server.Close()
 		for _, put := range []store.Op{
-			{Key: record.SourceKey, Value: record.CopySource{Servers: "a:1"}.Append(nil)}, {Key: record.MetaKey, Value: record.Restoring{}.Append(nil)},
+			{Key: record.SourceKey, Value: record.CopySource{Servers: "a:1"}.Append(nil)},
+			{Key: record.MetaKey, Value: record.Restoring{}.Append(nil)},
 		} {
 			if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{put}}); err != nil {
 				t.Fatal(err)
@@ -94,7 +95,8 @@ func TestMoveWhileCopied(t *testing.T) {
 		}
 		f := &follower{Copy: &Copy{store: st}, server: server, moves: make(chan *moveRequest)}
 		f.Stage = func(context.Context) Stage { return StageOf(StageFacts{Loaded: true, Copy: true}) }
-		if err := f.move(t.Context(), CutoverOptions{}, nil); err == nil || !strings.Contains(err.Error(), "copied again") {
+		if err := f.move(t.Context(), CutoverOptions{}, nil); err == nil ||
+			!strings.Contains(err.Error(), "copied again") {
 			t.Errorf("%v", err)
 		}
 	})

@@ -20,6 +20,19 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
+// This file runs the cutover, which replaces a ZooKeeper ensemble with its copy while clients keep running. Its steps
+// are the checks (cutover_check.go), a claim that excludes other quorums (cutover_claim.go), the wait for the operator
+// to stop the ZooKeepers (cutover_stop.go), the takeover (cutover_takeover.go), and the wait for the clients
+// (cutover_clients.go).
+//
+// The cutover promises that
+//   - nothing changes until a majority of the ensemble's servers has certainly stopped, so that the ensemble can accept
+//     no more writes. Until then the operator can cancel the move and start ZooKeeper again;
+//   - the copy takes over only if it has every change that any majority can have acknowledged, as proved by the
+//     leader's responses or by the logs of a majority. Otherwise the move fails with errUnproven;
+//   - it watches the servers until the handover is final, and gives up if a majority of them starts again;
+//   - it reports each step, and what to do if a step fails.
+
 // cutover replaces an ensemble with its copy. It can succeed only once.
 type cutover struct {
 	// Config is the configuration of Server.
@@ -40,7 +53,7 @@ type cutover struct {
 	Halt func()
 	// Open starts listening for clients. It calls report with the reason if it has to wait for an address.
 	Open func(report func(error))
-	// Moved is called after the takeover, with the period in which no server took clients.
+	// Moved is called after the takeover, with the period in which no server accepted clients.
 	Moved func(from, until time.Time)
 }
 
@@ -56,8 +69,8 @@ type CutoverOptions struct {
 	Logs []string
 }
 
-// errProblems means that the move did not start, because a check failed.
-var errProblems = errors.New("the move was not begun")
+// errChecksFailed means that the move did not start, because a check failed.
+var errChecksFailed = errors.New("the move was not begun")
 
 // pollInterval is the time between two probes of the ensemble.
 const pollInterval = 25 * time.Millisecond
@@ -66,9 +79,9 @@ const pollInterval = 25 * time.Millisecond
 // everything unchanged.
 func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event)) error {
 	problems := 0
-	k, err := learn(m.Ensemble.Voters(), o)
+	k, err := parseDeclaredServers(m.Ensemble.Voters(), o)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errProblems, err)
+		return fmt.Errorf("%w: %w", errChecksFailed, err)
 	}
 	for _, e := range m.check(ctx, k) {
 		if report(e); e.State == EventProblem {
@@ -76,7 +89,7 @@ func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 		}
 	}
 	if problems > 0 {
-		return fmt.Errorf("%w: solve %s first", errProblems, count(problems))
+		return fmt.Errorf("%w: solve %s first", errChecksFailed, countProblems(problems))
 	}
 	if o.DryRun {
 		order := m.stopOrder(m.Ensemble.Leader())
@@ -89,7 +102,7 @@ func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 		return err
 	}
 	defer claim.release(ctx)
-	s := m.newStopping(k, report)
+	s := m.newStopWatcher(k, report)
 	if err := s.beginProof(ctx); err != nil {
 		return err
 	}
@@ -100,50 +113,50 @@ func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 			"Start the ZooKeepers again, run hquorum move again and stop the leader last, "+
 			"or name the data directories of a majority with --logs", err)
 	case err != nil:
-		return notTaken(err)
+		return abortError(err)
 	}
 	began := time.Now()
-	logs := k.rest(m.Ensemble.Voters())
+	logs := k.logsToRead(m.Ensemble.Voters())
 	for _, dir := range m.Logs {
 		logs = append(logs, persistence.Member{Dir: dir})
 	}
-	if err := s.take(ctx, logs); err != nil {
+	if err := s.takeOver(ctx, logs); err != nil {
 		return err
 	}
 	var served time.Time
 	m.Open(func(err error) {
-		if served.IsZero() && len(m.Server.Notes().Peers("")) > 0 { // the other members take the clients meanwhile
+		if served.IsZero() && len(m.Server.Notes().Peers("")) > 0 { // the other members serve the clients meanwhile
 			served = time.Now()
 		}
-		report(do("clients cannot connect yet: "+err.Error(), "stop the program that uses the address"))
+		report(instruction("clients cannot connect yet: "+err.Error(), "stop the program that uses the address"))
 	})
 	for m.Server.Health() != nil && timeouts.Sleep(ctx, time.Millisecond) == nil {
 	}
-	report(fine("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
-	m.Moved(s.gone, cmp.Or(served, time.Now()))
+	report(passed("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
+	m.Moved(s.majorityLostAt, cmp.Or(served, time.Now()))
 	report(note("a reboot or a cluster manager may start the ZooKeepers on their old data",
 		"to make that impossible, "+Block))
 	m.reportClients(ctx, report)
 	return nil
 }
 
-func count(problems int) string {
+func countProblems(problems int) string {
 	if problems == 1 {
 		return "the problem"
 	}
 	return fmt.Sprintf("the %d problems", problems)
 }
 
-// stopOrder returns the instruction that tells the operator in which order to stop the servers.
+// stopOrder returns the instruction to stop the servers, with the order to follow.
 func (m *cutover) stopOrder(leader ensemble.Server) Event {
-	const apart = "make sure that nothing starts them again (systemctl disable --now)"
+	const keepStopped = "make sure that nothing starts them again (systemctl disable --now)"
 	voters := m.Ensemble.Voters()
 	if len(voters.Servers) == 1 {
-		return do("stop the ZooKeeper: "+label(voters.Servers[0]), apart)
+		return instruction("stop the ZooKeeper: "+label(voters.Servers[0]), keepStopped)
 	}
 	order := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool { return s == leader })
 	if len(order) == len(voters.Servers) { // the leader is unknown: it has already stopped
-		return do("stop the ZooKeepers that still run: "+labels(order), apart)
+		return instruction("stop the ZooKeepers that still run: "+labels(order), keepStopped)
 	}
 	order = append(order, leader)
 	var hosts []string
@@ -154,30 +167,30 @@ func (m *cutover) stopOrder(leader ensemble.Server) Event {
 			decisive = s
 		}
 	}
-	e := do("stop the ZooKeepers, the leader last: "+labels(order),
-		"clients wait as soon as "+decisive.Name()+" stops; "+apart)
+	e := instruction("stop the ZooKeepers, the leader last: "+labels(order),
+		"clients wait as soon as "+decisive.Name()+" stops; "+keepStopped)
 	e.Command = "for host in " + strings.Join(hosts, " ") + "; do ssh $host systemctl disable --now zookeeper; done"
 	return e
 }
 
-// known is what the operator has declared about the servers.
-type known struct {
-	// gone lists the servers that count as stopped if they do not answer (--stopped). logged lists those whose
-	// files can be read here (--logs).
-	gone, logged []ensemble.Server
-	members      []persistence.Member // the directories of the servers in logged
+// declaredServers is what the operator has declared about the ensemble's servers, with --stopped and --logs.
+type declaredServers struct {
+	// stoppedServers count as stopped if they do not answer (--stopped). withLogs lists the servers whose files can be
+	// read here (--logs).
+	stoppedServers, withLogs []ensemble.Server
+	members                  []persistence.Member // the directories of the servers in withLogs, in the same order
 }
 
-// learn matches the names and directories in o to the ensemble's servers.
-func learn(v ensemble.Voters, o CutoverOptions) (k known, err error) {
+// parseDeclaredServers matches the names and directories in o to the ensemble's servers.
+func parseDeclaredServers(v ensemble.Voters, o CutoverOptions) (k declaredServers, err error) {
 	for _, name := range o.Stopped {
-		before := len(k.gone)
+		before := len(k.stoppedServers)
 		for _, s := range v.Servers {
 			if name == s.Name() || name == s.Election || strings.TrimPrefix(name, "server.") == s.ID {
-				k.gone = append(k.gone, s)
+				k.stoppedServers = append(k.stoppedServers, s)
 			}
 		}
-		if len(k.gone) == before {
+		if len(k.stoppedServers) == before {
 			return k, fmt.Errorf("--stopped %s: the ensemble has %s", name, labels(v.Servers))
 		}
 	}
@@ -187,28 +200,29 @@ func learn(v ensemble.Voters, o CutoverOptions) (k known, err error) {
 	for _, m := range k.members {
 		i := slices.IndexFunc(v.Servers, func(s ensemble.Server) bool { return s.ID == m.ID })
 		if i < 0 {
-			return k, fmt.Errorf("--logs %s belongs to server.%s, which has no vote: the ensemble has %s", m.Dir, m.ID, labels(v.Servers))
+			return k, fmt.Errorf("--logs %s belongs to server.%s, which has no vote: the ensemble has %s", m.Dir,
+				m.ID, labels(v.Servers))
 		}
-		k.logged = append(k.logged, v.Servers[i])
+		k.withLogs = append(k.withLogs, v.Servers[i])
 	}
 	return k, nil
 }
 
 // stopped reports whether s counts as stopped if it does not answer.
-func (k known) stopped(s ensemble.Server) bool {
-	return slices.Contains(k.gone, s) || slices.Contains(k.logged, s)
+func (k declaredServers) stopped(s ensemble.Server) bool {
+	return slices.Contains(k.stoppedServers, s) || slices.Contains(k.withLogs, s)
 }
 
-// complete reports whether every majority includes a server whose log can be read. The logs then have every
+// logsComplete reports whether every majority includes a server whose log can be read. The logs then have every
 // change that any majority can have acknowledged.
-func (k known) complete(v ensemble.Voters) bool {
-	return !v.Quorum(func(s ensemble.Server) bool { return !slices.Contains(k.logged, s) })
+func (k declaredServers) logsComplete(v ensemble.Voters) bool {
+	return !v.Quorum(func(s ensemble.Server) bool { return !slices.Contains(k.withLogs, s) })
 }
 
-// rest returns the servers whose logs have the changes that the copy may lack. It returns nil if the logs are
-// not complete: the leader has then proved the copy, and the logs may end before it.
-func (k known) rest(v ensemble.Voters) []persistence.Member {
-	if !k.complete(v) {
+// logsToRead returns the servers whose logs have the changes that the copy may lack. It returns nil unless logsComplete
+// is true. In that case the leader has proved the copy complete, and the logs may end before the copy does.
+func (k declaredServers) logsToRead(v ensemble.Voters) []persistence.Member {
+	if !k.logsComplete(v) {
 		return nil
 	}
 	return k.members
@@ -238,8 +252,8 @@ const (
 	EventOK      EventState = "ok"
 	EventNote    EventState = "note"    // for the operator's information
 	EventDo      EventState = "do"      // the operator must act now
-	EventWarning EventState = "warning" // may cause trouble
-	EventProblem EventState = "problem" // prevents the move from starting; after EventTaken, it keeps clients out
+	EventWarning EventState = "warning" // may cause a failure later
+	EventProblem EventState = "problem" // prevents the move; after EventTaken, it means that clients are refused
 	EventTaken   EventState = "taken"   // hquorum takes over now; the move can no longer be cancelled
 )
 
@@ -253,13 +267,13 @@ type Event struct {
 	Command string `json:"command,omitempty"`
 }
 
-func fine(format string, args ...any) Event {
+func passed(format string, args ...any) Event {
 	return Event{State: EventOK, Text: fmt.Sprintf(format, args...)}
 }
 
 func note(text, remedy string) Event { return Event{State: EventNote, Text: text, Remedy: remedy} }
 
-func do(text, remedy string) Event { return Event{State: EventDo, Text: text, Remedy: remedy} }
+func instruction(text, remedy string) Event { return Event{State: EventDo, Text: text, Remedy: remedy} }
 
 func warning(text, remedy string) Event {
 	return Event{State: EventWarning, Text: text, Remedy: remedy}

@@ -17,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the checks that run before a cutover, and in a dry run. Each returns events for the operator. An
+// EventProblem prevents the move.
+
 // maxLag is how far the copy may be behind when a move begins.
 const maxLag = time.Second
 
@@ -24,7 +27,7 @@ const maxLag = time.Second
 const minFreeBytes = 1 << 30
 
 // check runs all checks that are possible before the move.
-func (m *cutover) check(ctx context.Context, k known) []Event {
+func (m *cutover) check(ctx context.Context, k declaredServers) []Event {
 	m.awaitCopy(ctx)
 	events := []Event{m.checkCopy(k), m.checkSessions(), m.checkSchemes()}
 	events = slices.Concat(events, m.checkMembers(), m.checkPeers())
@@ -47,26 +50,30 @@ func (m *cutover) check(ctx context.Context, k known) []Event {
 
 // checkRunning runs the checks that need a running ensemble.
 func (m *cutover) checkRunning(ctx context.Context) []Event {
-	said, err := ensemble.AskSettings(ctx, m.Client) // its session is a transaction with a digest to compare
+	settings, err := ensemble.AskSettings(ctx, m.Client) // opening its session also yields a digest to compare
 	for began := time.Now(); err == nil && m.Mirror.Status().Compared == 0 && time.Since(began) < maxLag; {
 		err = timeouts.Sleep(ctx, pollInterval)
 	}
-	return slices.Concat([]Event{m.checkDigests(), m.checkWords(ctx)}, m.checkSettings(said),
+	return slices.Concat([]Event{m.checkDigests(), m.checkFourLetterWords(ctx)}, m.checkSettings(settings),
 		m.checkAddresses(), m.checkLeader(ctx))
 }
 
-// checkProvable checks that the move can see the followers stop. The leader proves that the copy is complete,
-// and can do so only after the others have left it without a majority.
-func (m *cutover) checkProvable(ctx context.Context, k known) []Event {
+// checkProvable checks that the move will be able to see the followers stop. Only the leader can prove that the copy is
+// complete, and only after enough followers have stopped to leave it without a majority.
+func (m *cutover) checkProvable(ctx context.Context, k declaredServers) []Event {
 	voters, leader := m.Ensemble.Voters(), m.Ensemble.Leader()
-	if len(m.Logs) > 0 || k.complete(voters) {
+	if len(m.Logs) > 0 || k.logsComplete(voters) {
 		return nil
 	}
-	unseen := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool { return s == leader || k.stopped(s) })
+	unseen := slices.DeleteFunc(slices.Clone(voters.Servers), func(s ensemble.Server) bool {
+		return s == leader || k.stopped(s)
+	})
 	began := time.Now()
 	for len(unseen) > 0 && time.Since(began) < unknownDelay && timeouts.Sleep(ctx, pollInterval) == nil {
-		for _, is := range m.Ensemble.Look(ctx) {
-			unseen = slices.DeleteFunc(unseen, func(s ensemble.Server) bool { return s == is.Server && is.State != ensemble.Unknown })
+		for _, result := range m.Ensemble.Look(ctx) {
+			unseen = slices.DeleteFunc(unseen, func(s ensemble.Server) bool {
+				return s == result.Server && result.State != ensemble.Unknown
+			})
 		}
 	}
 	switch {
@@ -90,12 +97,12 @@ func (m *cutover) checkProvable(ctx context.Context, k known) []Event {
 
 // checkLeader checks that a majority follows the leader now. The proof starts from that fact when the servers stop.
 func (m *cutover) checkLeader(ctx context.Context) []Event {
-	const patience = 5 * time.Second
+	const timeout = 5 * time.Second
 	if len(m.Logs) > 0 { // a standalone server
 		return nil
 	}
 	for began := time.Now(); !m.Mirror.Ask().Led.After(began) && timeouts.Sleep(ctx, pollInterval) == nil; {
-		if time.Since(began) > patience {
+		if time.Since(began) > timeout {
 			return []Event{problem(
 				"the ensemble accepts no changes",
 				"make sure that a majority of its servers follows the leader",
@@ -114,34 +121,37 @@ func (m *cutover) awaitCopy(ctx context.Context) {
 	}
 }
 
-func (m *cutover) checkCopy(k known) Event {
+// notConnected is the result of checkCopy if the copy has neither a connection to the leader nor any logs.
+var notConnected = problem(
+	"hquorum receives nothing from the ensemble's leader",
+	"if the ZooKeepers have stopped, start them again, or name the data directories of a majority with --logs; "+
+		"if they run, the log of hquorum join says why it cannot reach the leader",
+)
+
+func (m *cutover) checkCopy(k declaredServers) Event {
 	s := m.Mirror.Status()
 	switch {
-	case !s.Connected && k.complete(m.Ensemble.Voters()):
+	case !s.Connected && k.logsComplete(m.Ensemble.Voters()):
 		return note(fmt.Sprintf("the copy ends at zxid 0x%x; the rest will come from the logs", int64(s.Zxid)), "")
-	case !s.Connected && len(k.logged) > 0:
+	case !s.Connected && len(k.withLogs) > 0:
 		return problem(
-			"a majority without "+labels(k.logged)+" may have acknowledged changes that these logs lack",
+			"a majority without "+labels(k.withLogs)+" may have acknowledged changes that these logs lack",
 			"name the data directories of more servers with --logs, a majority of "+labels(m.Ensemble.Voters().Servers),
 		)
 	case !s.Connected:
-		return problem(
-			"hquorum receives nothing from the ensemble's leader",
-			"if the ZooKeepers have stopped, start them again, or name the data directories of a majority with --logs; "+
-				"if they run, the log of hquorum join says why it cannot reach the leader",
-		)
+		return notConnected
 	case s.Behind > maxLag:
 		return problem(
 			fmt.Sprintf("the copy is %v behind, by %d transactions", s.Behind.Round(time.Millisecond), s.Waiting),
 			"wait; if it does not catch up, check the disk of hquorum's etcd",
 		)
 	}
-	return fine("the copy is up to date, at zxid 0x%x", int64(s.Zxid))
+	return passed("the copy is up to date, at zxid 0x%x", int64(s.Zxid))
 }
 
 func (m *cutover) checkDigests() Event {
 	if n := m.Mirror.Status().Compared; n > 0 {
-		return fine("the copy is correct: the last %d changes match ZooKeeper's digests", n)
+		return passed("the copy is correct: the last %d changes match ZooKeeper's digests", n)
 	}
 	return warning(
 		"the copy could not be compared with ZooKeeper's digests",
@@ -161,7 +171,8 @@ func (m *cutover) checkSessions() Event {
 			fmt.Sprintf("restart hquorum join with --max-session-timeout %v", longest),
 		)
 	}
-	return fine("%s will continue, with timeouts of up to %v", textfmt.Count(len(all), "session", "sessions"), longest)
+	return passed("%s will continue, with timeouts of up to %v", textfmt.Count(len(all), "session", "sessions"),
+		longest)
 }
 
 // checkPeers warns about HBase's replication peers, because their region servers tolerate only a short outage.
@@ -198,7 +209,7 @@ func (m *cutover) checkDisk() Event {
 			"free some space: hquorum writes all changes to this disk",
 		)
 	}
-	return fine("%d MB of disk space are free", free>>20)
+	return passed("%d MB of disk space are free", free>>20)
 }
 
 // checkAddresses checks whether the addresses on which this server will accept clients are in use.
@@ -207,7 +218,7 @@ func (m *cutover) checkAddresses() []Event {
 	for _, a := range slices.Concat(m.Config.Listen, m.Config.TLS.Listen) {
 		l, err := net.Listen("tcp", a)
 		if err != nil {
-			events = append(events, fine("%s is used by the ZooKeeper, as expected; "+
+			events = append(events, passed("%s is used by the ZooKeeper, as expected; "+
 				"hquorum takes it when the ZooKeeper stops", a))
 			continue
 		}
@@ -221,18 +232,18 @@ func (m *cutover) checkAddresses() []Event {
 }
 
 // checkSettings compares the settings that the ZooKeeper has reported with hquorum's.
-func (m *cutover) checkSettings(said map[string]string) []Event {
-	if len(said) == 0 {
+func (m *cutover) checkSettings(settings map[string]string) []Event {
+	if len(settings) == 0 {
 		return []Event{warning("cannot compare the settings: the ZooKeeper did not answer in time", "try again")}
 	}
-	events := []Event{m.checkLimits(said)}
-	if said["tickTime"] == "" {
+	events := []Event{m.checkLimits(settings)}
+	if settings["tickTime"] == "" {
 		return append(events, note(
 			"cannot compare the settings other than maxSessionTimeout: 4lw.commands.whitelist lacks conf",
 			"unless you have done so, take them over with hquorum join --zoo-cfg",
 		))
 	}
-	port, _ := strconv.Atoi(said["secureClientPort"]) // 0 if there is none
+	port, _ := strconv.Atoi(settings["secureClientPort"]) // 0 if there is none
 	if port > 0 && !slices.Contains(schemes(m.Config), "x509") {
 		events = append(events, problem(
 			fmt.Sprintf("ZooKeeper accepts TLS on port %d, and hquorum does not", port),
@@ -249,7 +260,7 @@ func (m *cutover) checkSettings(said map[string]string) []Event {
 }
 
 // checkLimits compares the settings that affect clients.
-func (m *cutover) checkLimits(said map[string]string) Event {
+func (m *cutover) checkLimits(settings map[string]string) Event {
 	c := m.Config
 	var differ, flags []string
 	for _, here := range []struct {
@@ -261,16 +272,18 @@ func (m *cutover) checkLimits(said map[string]string) Event {
 		{"maxSessionTimeout", "--max-session-timeout", c.MaxSessionTimeout.Milliseconds()},
 		{"maxClientCnxns", "--max-client-cnxns", int64(c.MaxClientCnxns)},
 	} {
-		if there := said[here.name]; there != "" && there != strconv.FormatInt(here.value, 10) {
-			differ = append(differ, fmt.Sprintf("%s is %s in ZooKeeper and %d in hquorum", here.name, there, here.value))
+		if there := settings[here.name]; there != "" && there != strconv.FormatInt(here.value, 10) {
+			differ = append(differ, fmt.Sprintf("%s is %s in ZooKeeper and %d in hquorum", here.name, there,
+				here.value))
 			flags = append(flags, here.flag+" "+there)
 		}
 	}
 	if len(differ) == 0 {
-		return fine("hquorum has the ZooKeeper's settings for clients")
+		return passed("hquorum has the ZooKeeper's settings for clients")
 	}
 	text := strings.Join(differ, ", ")
-	if longest, _ := strconv.ParseInt(said["maxSessionTimeout"], 10, 64); longest < c.MaxSessionTimeout.Milliseconds() {
+	longest, _ := strconv.ParseInt(settings["maxSessionTimeout"], 10, 64)
+	if longest < c.MaxSessionTimeout.Milliseconds() {
 		text += "; " + config.LongerSessions
 	}
 	return warning(text, "to keep ZooKeeper's values: hquorum join "+strings.Join(flags, " "))
@@ -287,7 +300,7 @@ func (m *cutover) checkSchemes() Event {
 			"use the ZooKeeper's settings: --zoo-cfg, docs/security.md",
 		)
 	}
-	return fine("hquorum supports all schemes that the ACLs use")
+	return passed("hquorum supports all schemes that the ACLs use")
 }
 
 // schemes returns the authentication schemes that o enables.
@@ -303,7 +316,7 @@ func schemes(o config.Options) (all []string) {
 // monitoringWords are the four-letter words that the move tries. The others reset counters, or can stall a server.
 var monitoringWords = []string{"conf", "cons", "dirs", "dump", "envi", "isro", "mntr", "ruok", "stat", "wchs"}
 
-// checkMembers names the members that are down.
+// checkMembers warns about hquorum's members and etcd endpoints that are down.
 func (m *cutover) checkMembers() (events []Event) {
 	const remedy = "start it first: the move fails if hquorum loses its majority"
 	all := m.Members()
@@ -320,8 +333,8 @@ func (m *cutover) checkMembers() (events []Event) {
 	return events
 }
 
-// checkWords names the four-letter words that ZooKeeper answers, and hquorum will refuse.
-func (m *cutover) checkWords(ctx context.Context) Event {
+// checkFourLetterWords warns about the four-letter words that ZooKeeper answers and hquorum will refuse.
+func (m *cutover) checkFourLetterWords(ctx context.Context) Event {
 	allowed := m.Config.Whitelist
 	refused := slices.DeleteFunc(slices.Clone(monitoringWords), func(word string) bool {
 		return slices.Contains(allowed, word) || slices.Contains(allowed, "*") ||
@@ -337,9 +350,9 @@ func (m *cutover) checkWords(ctx context.Context) Event {
 			"ZooKeeper answers "+strings.Join(lost, ", ")+", and hquorum will not: monitoring that uses them stops",
 			"to keep them: hquorum join --4lw-whitelist "+strings.Join(slices.Concat(allowed, lost), ","))
 	}
-	return fine("hquorum answers the four-letter words that monitoring can use now")
+	return passed("hquorum answers the four-letter words that monitoring can use now")
 }
 
-// otherMonitoring names the sources of metrics that the move cannot see.
+// otherMonitoring is a note about the sources of metrics whose use the move cannot detect.
 var otherMonitoring = note("JMX ends with ZooKeeper, and so do the ports of its AdminServer and its metrics",
 	"point monitoring that uses them at --admin-listen, which serves /commands and /metrics")

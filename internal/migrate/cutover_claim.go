@@ -24,20 +24,21 @@ import (
 // copy has no claim but its own.
 type claim struct{ session *zkclient.Session }
 
-// claimTimeouts are timeouts that no other client asks for. The second is for a ZooKeeper with a short tickTime.
+// claimTimeouts are session timeouts that no other client asks for. The second is for a ZooKeeper with a short
+// tickTime.
 var claimTimeouts = []time.Duration{30_011 * time.Millisecond, 7_919 * time.Millisecond}
 
 const (
-	// wordTimeout is how long a server may take to show that it does not hang.
-	wordTimeout = 2 * time.Second
+	// srvrTimeout is how long a server may take to answer srvr before it counts as hung.
+	srvrTimeout = 2 * time.Second
 	// releaseTimeout is how long the claim's session may take to reconnect to hquorum. Otherwise it expires.
 	releaseTimeout = 3 * time.Second
 	rivalText      = "another hquorum, which is not in the same quorum as this one, is about to replace this ZooKeeper"
 	oneQuorumFix   = "give all hquorum servers the same --members and --secret-file, or stop all but one"
 )
 
-// ownKey returns the key that marks a claim as this quorum's. It is stored because a claim may outlive its server.
-func ownKey(id znode.SessionID) store.Key {
+// claimKey returns the key that marks a claim as this quorum's. It is stored because a claim may outlive its server.
+func claimKey(id znode.SessionID) store.Key {
 	return store.Key(fmt.Sprintf("m/note/move/%x", uint64(id)))
 }
 
@@ -49,8 +50,8 @@ func (m *cutover) hasRival(ctx context.Context) (bool, error) {
 		if !isClaim(s) {
 			continue
 		}
-		_, err := m.Server.Store().Commit(ctx, store.Txn{Compares: []store.Compare{{Key: ownKey(s.ID)}}})
-		if !errors.Is(err, store.ErrConflict) { // the key does not exist
+		_, err := m.Server.Store().Commit(ctx, store.Txn{Compares: []store.Compare{{Key: claimKey(s.ID)}}})
+		if !errors.Is(err, store.ErrConflict) { // a conflict means that the key exists, so the claim is ours
 			return err == nil, err
 		}
 	}
@@ -59,10 +60,10 @@ func (m *cutover) hasRival(ctx context.Context) (bool, error) {
 
 // checkRivals checks that no other quorum is moving, as far as that can be known before the claim is made.
 func (m *cutover) checkRivals(ctx context.Context) []Event {
-	switch rivalled, err := m.hasRival(ctx); {
+	switch rival, err := m.hasRival(ctx); {
 	case err != nil:
 		return []Event{problem("etcd does not answer: "+err.Error(), "check the members, and try again")}
-	case rivalled:
+	case rival:
 		return []Event{problem(rivalText, oneQuorumFix)}
 	}
 	if n := len(m.Ensemble.Voters().Servers); n > 1 && m.Config.Alone() {
@@ -90,7 +91,7 @@ func (m *cutover) claim(ctx context.Context, report func(Event)) (*claim, error)
 	}
 	if err := m.confirm(ctx, session.ID()); err != nil {
 		session.Close()
-		return nil, fmt.Errorf("%w: %w", errProblems, err)
+		return nil, fmt.Errorf("%w: %w", errChecksFailed, err)
 	}
 	return &claim{session}, nil
 }
@@ -112,9 +113,9 @@ func (m *cutover) openClaim(ctx context.Context) (*zkclient.Session, error) {
 // skipHung returns a function that connects only to a server that has just answered a four-letter word.
 func skipHung(via access.Access) hosts.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		asking, cancel := dialer.WithTimeout(ctx, wordTimeout)
+		asking, cancel := dialer.WithTimeout(ctx, srvrTimeout)
 		defer cancel()
-		socket, err := access.Access{TLS: via.TLS}.Dial(asking, network, address) // a word needs no login
+		socket, err := access.Access{TLS: via.TLS}.Dial(asking, network, address) // a four-letter word needs no login
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +129,7 @@ func skipHung(via access.Access) hosts.DialFunc {
 // confirm waits until the copy contains the claim, and therefore all earlier ones, and fails if one is a
 // rival's. If two claims are made at once, both may fail.
 func (m *cutover) confirm(ctx context.Context, id znode.SessionID) error {
-	note := store.Txn{Ops: []store.Op{{Key: ownKey(id), Value: []byte("{}")}}}
+	note := store.Txn{Ops: []store.Op{{Key: claimKey(id), Value: []byte("{}")}}}
 	if _, err := m.Server.Store().Commit(ctx, note); err != nil {
 		return err
 	}
@@ -137,8 +138,8 @@ func (m *cutover) confirm(ctx context.Context, id znode.SessionID) error {
 			return fmt.Errorf("the copy is not keeping up with the ZooKeeper: %w", err)
 		}
 	}
-	rivalled, err := m.hasRival(ctx)
-	if rivalled {
+	rival, err := m.hasRival(ctx)
+	if rival {
 		return errors.New(rivalText + ": " + oneQuorumFix)
 	}
 	return err

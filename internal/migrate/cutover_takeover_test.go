@@ -23,11 +23,11 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// quiet is the Stream of an idle ZooKeeper.
-type quiet struct{ ctx context.Context }
+// idleStream is the Stream of an idle ZooKeeper.
+type idleStream struct{ ctx context.Context }
 
-func (q quiet) Next() (*datatree.Txn, error) { <-q.ctx.Done(); return nil, q.ctx.Err() }
-func (q quiet) Close() error                 { return nil }
+func (q idleStream) Next() (*datatree.Txn, error) { <-q.ctx.Done(); return nil, q.ctx.Err() }
+func (q idleStream) Close() error                 { return nil }
 
 // hookedStore calls a function before the commit that hands the tree over.
 type hookedStore struct {
@@ -42,8 +42,8 @@ func (h *hookedStore) Commit(ctx context.Context, txn store.Txn) (store.Revision
 	return h.Store.Commit(ctx, txn)
 }
 
-// stopped returns a move whose only ZooKeeper has stopped. restart opens that server's election port again.
-func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
+// newStoppedCutover returns a move whose only ZooKeeper has stopped. restart opens that server's election port again.
+func newStoppedCutover(t *testing.T) (s *stopWatcher, st *hookedStore, restart func()) {
 	t.Helper()
 	memory := memstore.New()
 	t.Cleanup(func() { memory.Close() })
@@ -51,7 +51,7 @@ func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 	follow := func(ctx context.Context, _ znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 		tree := datatree.New()
 		tree.Zxid = 1
-		return quiet{ctx}, tree, nil
+		return idleStream{ctx}, tree, nil
 	}
 	turn, err := mirror.Begin(t.Context(), st, nil, mirror.Copying{
 		Join: follow, Servers: func() string { return "a:1" }, Restore: snapshot.RestoreOptions{Log: zerolog.Nop()},
@@ -70,8 +70,8 @@ func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 	if m.Mirror, err = mirror.New(t.Context(), server, follow, turn); err != nil {
 		t.Fatal(err)
 	}
-	s = m.newStopping(known{gone: voters.Servers}, func(Event) {})
-	s.looked = time.Now()
+	s = m.newStopWatcher(declaredServers{stoppedServers: voters.Servers}, func(Event) {})
+	s.confirmedAt = time.Now()
 	return s, st, func() {
 		l, err := net.Listen("tcp", voters.Servers[0].Election)
 		if err != nil {
@@ -83,19 +83,19 @@ func stopped(t *testing.T) (s *stopping, st *hookedStore, restart func()) {
 }
 
 // A move can be cancelled before it reports EventTaken, but not afterwards.
-func TestGivenUp(t *testing.T) {
-	s, _, _ := stopped(t)
+func TestMoveCanBeCancelledOnlyBeforeTheTakeover(t *testing.T) {
+	s, _, _ := newStoppedCutover(t)
 	ctx, giveUp := context.WithCancel(t.Context())
 	giveUp()
 	s.report = func(e Event) { t.Errorf("got %+v; want no event after a cancellation", e) }
-	if err := s.take(ctx, nil); !errors.Is(err, errCancelled) || s.Server.Source() == nil {
+	if err := s.takeOver(ctx, nil); !errors.Is(err, errCancelled) || s.Server.Source() == nil {
 		t.Errorf("cancelled before: got %v and the source %+v; want a copy", err, s.Server.Source())
 	}
 
 	ctx, giveUp = context.WithCancel(t.Context())
 	taken := false
 	s.report = func(e Event) { taken = taken || e.State == EventTaken; giveUp() }
-	if err := s.take(ctx, nil); err != nil || !taken || s.Server.Source() != nil {
+	if err := s.takeOver(ctx, nil); err != nil || !taken || s.Server.Source() != nil {
 		t.Errorf("cancelled too late: got %v, taken: %v, source %+v; want a takeover", err, taken, s.Server.Source())
 	}
 	if mirror.PositionOf(s.Server).Pending() {
@@ -104,34 +104,35 @@ func TestGivenUp(t *testing.T) {
 }
 
 func TestZooKeepersReturnBeforeTheTakeover(t *testing.T) {
-	s, _, restart := stopped(t)
+	s, _, restart := newStoppedCutover(t)
 	s.Halt = restart
-	if err := s.take(t.Context(), nil); !errors.Is(err, errReturned) || s.Server.Source() == nil || s.Server.Left() {
-		t.Errorf("take = %v, source %+v; want %v, and a copy", err, s.Server.Source(), errReturned)
+	if err := s.takeOver(t.Context(), nil); !errors.Is(err, errRestarted) || s.Server.Source() == nil ||
+		s.Server.Left() {
+		t.Errorf("take = %v, source %+v; want %v, and a copy", err, s.Server.Source(), errRestarted)
 	}
 }
 
 func TestZooKeepersReturnDuringTheLastCommit(t *testing.T) {
-	s, st, restart := stopped(t)
+	s, st, restart := newStoppedCutover(t)
 	st.beforeRelease = restart
-	if err := s.take(t.Context(), nil); !errors.Is(err, errReturned) || !s.Server.Left() {
-		t.Errorf("take = %v, source %+v; want %v, and a withdrawal", err, s.Server.Source(), errReturned)
+	if err := s.takeOver(t.Context(), nil); !errors.Is(err, errRestarted) || !s.Server.Left() {
+		t.Errorf("take = %v, source %+v; want %v, and a withdrawal", err, s.Server.Source(), errRestarted)
 	}
 	if got := mirror.LastChange(mirror.PositionOf(s.Server).Head); got != 1 {
 		t.Errorf("LastChange = %#x; want the copy's zxid 1, so that a new copy may replace it", got)
 	}
 }
 
-func TestMoveThatStoodStill(t *testing.T) {
-	s, _, _ := stopped(t)
-	s.looked = s.looked.Add(-2 * maxBlindTime)
-	if err := s.take(t.Context(), nil); !errors.Is(err, errBlind) || s.Server.Source() == nil {
-		t.Errorf("take = %v, source %+v; want %v, and a copy", err, s.Server.Source(), errBlind)
+func TestTakeoverFailsAfterAGapBetweenProbes(t *testing.T) {
+	s, _, _ := newStoppedCutover(t)
+	s.confirmedAt = s.confirmedAt.Add(-2 * maxProbeGap)
+	if err := s.takeOver(t.Context(), nil); !errors.Is(err, errProbeGap) || s.Server.Source() == nil {
+		t.Errorf("take = %v, source %+v; want %v, and a copy", err, s.Server.Source(), errProbeGap)
 	}
 }
 
 func TestFinishedHandoverIsNotWithdrawn(t *testing.T) {
-	s, _, _ := stopped(t)
+	s, _, _ := newStoppedCutover(t)
 	err := s.Mirror.Release(t.Context())
 	pending := mirror.PositionOf(s.Server)
 	err = errors.Join(err, pending.Settle(t.Context(), false), pending.Settle(t.Context(), true),
@@ -141,12 +142,12 @@ func TestFinishedHandoverIsNotWithdrawn(t *testing.T) {
 	}
 }
 
-// A rehearsal of the way back puts zxids ahead of the clock. A restore exceeds them if the snapshot is from
-// after the jump, or if it replaces that tree.
+// A rehearsed rollback puts zxids ahead of the clock. A restore exceeds them if the snapshot is from after the jump, or
+// if it replaces that tree.
 func TestZxidsJumpAndRestoreAllowsForIt(t *testing.T) {
-	s, st, _ := stopped(t)
+	s, st, _ := newStoppedCutover(t)
 	var file bytes.Buffer
-	err := s.take(t.Context(), nil)
+	err := s.takeOver(t.Context(), nil)
 	_, unsaved := snapshot.Save(t.Context(), st, &file, snapshot.Options{Packing: snapshot.Plain})
 	err = errors.Join(err, unsaved, s.Server.Leave(t.Context()))
 	left := mirror.PositionOf(s.Server)

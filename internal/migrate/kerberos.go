@@ -1,6 +1,3 @@
-// Package trial finds out before a move whether a server will accept the Kerberos logins that ZooKeeper accepts. It
-// gets a ticket for the server from the KDC, as a client does, and tries it on the server's keytab. It changes
-// nothing, and is safe for concurrent use.
 package migrate
 
 import (
@@ -20,22 +17,26 @@ import (
 	"github.com/hquorum/hquorum/sasl"
 )
 
+// This file finds out before a move whether each server will accept the Kerberos logins that ZooKeeper accepts. A
+// server gets a ticket for itself from the KDC, as a client does, and tries it on its own keytab. The check changes
+// nothing, and is safe for concurrent use.
+
 // KerberosCheckTimeout limits how long CheckKerberos waits for the KDC.
 const KerberosCheckTimeout = 8 * time.Second
 
-// KerberosCheck is the outcome of a trial on one server.
+// KerberosCheck is the result of CheckKerberos on one server.
 type KerberosCheck struct {
 	Member string
 	// Principal is empty if the server does not use Kerberos.
 	Principal string
-	// Failure is empty if the login has worked. Proven means that the logins of clients would fail, too.
+	// Failure is empty if the login succeeded. Proven means that the failure would certainly affect clients, too.
 	Failure string
 	Proven  bool
-	// Unmapped are the realms in krb5.conf whose users no rule admits.
+	// Unmapped lists the realms in krb5.conf whose users no auth_to_local rule maps.
 	Unmapped []string
 }
 
-// CheckKerberos tries the keytab of the member with these options. Their Principal must be complete.
+// CheckKerberos tries to log in with a member's keytab. o.Principal must be complete.
 func CheckKerberos(ctx context.Context, member string, o sasl.Options) KerberosCheck {
 	r := KerberosCheck{Member: member, Principal: o.Principal}
 	if o.Keytab == "" {
@@ -48,11 +49,11 @@ func CheckKerberos(ctx context.Context, member string, o sasl.Options) KerberosC
 		confirmed := errors.Is(err, krb5.ErrWrongKey) && !errors.Is(err, kerberos.ErrKDC)
 		r.Proven = errors.Is(err, sasl.ErrRefused) || confirmed && !hasOtherKeys(o)
 	}
-	r.Unmapped = unmapped(o)
+	r.Unmapped = unmappedRealms(o)
 	return r
 }
 
-// logIn has the server log in to itself. It leaves out the rules, which need not admit the server's own name.
+// logIn has the server log in to itself. It omits the auth_to_local rules, which need not map the server's own name.
 func logIn(ctx context.Context, o sasl.Options) error {
 	server, err := sasl.Open(sasl.Options{Keytab: o.Keytab, Principal: o.Principal})
 	if err != nil {
@@ -80,13 +81,13 @@ func hasOtherKeys(o sasl.Options) bool {
 	})
 }
 
-func unmapped(o sasl.Options) (realms []string) {
+func unmappedRealms(o sasl.Options) (realms []string) {
 	conf, err := krb5.ReadConfig("")
 	if err != nil { // the login has reported that
 		return nil
 	}
 	for _, r := range conf.Realms {
-		// Open refuses a user whom the rules give no name.
+		// Open fails for a user whom the rules do not map to a name.
 		_, err := sasl.Open(sasl.Options{Rules: o.Rules, Users: map[string]string{"user@" + r.Realm: ""}})
 		if err != nil && !strings.HasSuffix(o.Principal, "@"+r.Realm) {
 			realms = append(realms, r.Realm)
@@ -97,35 +98,35 @@ func unmapped(o sasl.Options) (realms []string) {
 
 // Logins asks all of hquorum's servers about logins.
 type Logins interface {
-	// Trials has each server try its keytab. It leaves out those that do not answer.
+	// Trials runs CheckKerberos on each server. It leaves out those that do not respond.
 	Trials(ctx context.Context) []KerberosCheck
 	// Clients returns all sessions with their connections, and the logins that were refused.
 	Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin)
 }
 
-// checkLogins tries each member's keytab, and names the logins that ZooKeeper accepts and hquorum will refuse.
+// checkLogins tries each member's keytab, and reports the logins that ZooKeeper accepts and hquorum will refuse.
 func (m *cutover) checkLogins(ctx context.Context) (events []Event) {
-	trials := m.Logins.Trials(ctx)
-	if !slices.ContainsFunc(trials, func(r KerberosCheck) bool { return r.Principal != "" }) {
+	checks := m.Logins.Trials(ctx)
+	if !slices.ContainsFunc(checks, func(r KerberosCheck) bool { return r.Principal != "" }) {
 		return nil
 	}
 	var realms []string
 	for _, member := range m.Members().Members {
 		r := KerberosCheck{Member: member.Name, Failure: "it does not answer"}
-		if i := slices.IndexFunc(trials, func(r KerberosCheck) bool { return r.Member == member.Name }); i >= 0 {
-			r = trials[i]
+		if i := slices.IndexFunc(checks, func(r KerberosCheck) bool { return r.Member == member.Name }); i >= 0 {
+			r = checks[i]
 		}
-		events, realms = append(events, judgeTrial(r)), append(realms, r.Unmapped...)
+		events, realms = append(events, kerberosEvent(r)), append(realms, r.Unmapped...)
 	}
 	slices.Sort(realms)
-	return append(events, otherRealms(slices.Compact(realms), m.Config.SASL.Rules),
+	return append(events, otherRealmsEvent(slices.Compact(realms), m.Config.SASL.Rules),
 		note("unlike ZooKeeper, hquorum refuses tickets with RC4, 3DES or DES; klist -e shows a client's",
 			"allow AES in that client's krb5.conf (permitted_enctypes, default_tgs_enctypes)"),
 		note("unlike ZooKeeper, hquorum refuses tickets that are bound to addresses; klist -a shows them",
 			"set noaddresses = true in that client's krb5.conf"))
 }
 
-func judgeTrial(r KerberosCheck) Event {
+func kerberosEvent(r KerberosCheck) Event {
 	switch {
 	case r.Proven:
 		return problem(r.Member+" would refuse the KDC's tickets: "+r.Failure,
@@ -137,11 +138,12 @@ func judgeTrial(r KerberosCheck) Event {
 	case r.Principal == "":
 		return warning(r.Member+" has no keytab, although other members have one", "give it their --jaas-conf")
 	}
-	return fine("%s accepts the KDC's tickets for %s", r.Member, r.Principal)
+	return passed("%s accepts the KDC's tickets for %s", r.Member, r.Principal)
 }
 
-// otherRealms says how to admit the users of other realms. It warns if krb5.conf names some.
-func otherRealms(unmapped []string, rules string) Event {
+// otherRealmsEvent returns advice on how to admit the users of other realms. It is a warning if krb5.conf names such
+// realms.
+func otherRealmsEvent(unmapped []string, rules string) Event {
 	const text = "unlike ZooKeeper, hquorum refuses names that no rule of auth_to_local maps, such as those of "
 	remedy := func(realm string) string {
 		rule := `:$1@$0](.*@` + regexp.QuoteMeta(realm) + `)s/@.*//`

@@ -14,18 +14,21 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 )
 
+// This file carries a request to move from the command line to the server, over the socket in the server's data
+// directory. The server responds with one line of JSON for each event, and one for the result.
+
 // The URL paths that start and cancel a move, on the socket in the server's data directory.
 const (
 	movePath   = "/move"
 	cancelPath = movePath + "/cancel"
 )
 
-// cancelTimeout is how long an interrupted command waits for the server to say how the move has ended.
+// cancelTimeout is how long an interrupted command waits for the server to report how the move has ended.
 const cancelTimeout = 5 * time.Second
 
 var errMoving = errors.New("another hquorum move is already running")
 
-// moveLine is one line of the server's answer: an event, or the final result.
+// moveLine is one line of the server's response: an event, or the final result.
 type moveLine struct {
 	*Event
 	Taken bool   `json:"taken,omitempty"` // hquorum is taking over, or has done so
@@ -33,9 +36,9 @@ type moveLine struct {
 	Error string `json:"error,omitempty"`
 }
 
-// RequestMove orders the server that runs on dir to replace the ZooKeeper, and calls tell with each event. An error
-// from tell cancels the move, unless the operator has already been told to stop the ZooKeepers.
-func RequestMove(ctx context.Context, dir string, o CutoverOptions, tell func(*Event) error) error {
+// RequestMove asks the server that runs on dir to replace the ZooKeeper, and calls report with each event. An error
+// from report cancels the move, unless the operator has already been asked to stop the ZooKeepers.
+func RequestMove(ctx context.Context, dir string, o CutoverOptions, report func(*Event) error) error {
 	query := url.Values{"logs": o.Logs, "stopped": o.Stopped}
 	if o.DryRun {
 		query.Set("dry-run", "true")
@@ -44,25 +47,25 @@ func RequestMove(ctx context.Context, dir string, o CutoverOptions, tell func(*E
 	defer hangUp()
 	defer context.AfterFunc(ctx, func() { // only the server knows whether it is too late to cancel
 		time.AfterFunc(cancelTimeout, hangUp)
-		answer, err := backend.Manage(dir).Order(reading, cancelPath)
+		response, err := backend.Manage(dir).Order(reading, cancelPath)
 		if err != nil {
 			hangUp()
 			return
 		}
-		answer.Close()
+		response.Close()
 	})()
-	answer, err := backend.Manage(dir).Order(reading, movePath+"?"+query.Encode())
+	response, err := backend.Manage(dir).Order(reading, movePath+"?"+query.Encode())
 	if err != nil {
 		return err
 	}
-	defer answer.Close()
-	return follow(ctx, answer, tell)
+	defer response.Close()
+	return readMoveResponse(ctx, response, report)
 }
 
-// follow reads the server's answer. ctx ends if the operator interrupts the command.
-func follow(ctx context.Context, answer io.Reader, tell func(*Event) error) error {
-	taken, told := false, false
-	for lines := json.NewDecoder(answer); ; {
+// readMoveResponse reads the server's response. ctx ends if the operator interrupts the command.
+func readMoveResponse(ctx context.Context, response io.Reader, report func(*Event) error) error {
+	taken, wasReported := false, false
+	for lines := json.NewDecoder(response); ; {
 		var line moveLine
 		err := lines.Decode(&line)
 		taken = taken || line.Taken
@@ -86,26 +89,26 @@ func follow(ctx context.Context, answer io.Reader, tell func(*Event) error) erro
 		case line.End:
 			return nil
 		}
-		if err := tell(line.Event); err != nil && !told {
+		if err := report(line.Event); err != nil && !wasReported {
 			return err
 		}
-		told = told || line.State == EventDo
+		wasReported = wasReported || line.State == EventDo
 	}
 }
 
-// mover performs a move.
-type mover func(context.Context, CutoverOptions, func(Event)) error
+// moveFunc performs a move.
+type moveFunc func(context.Context, CutoverOptions, func(Event)) error
 
-// RefuseMoves answers the orders to move on a server that has no Copy.
+// RefuseMoves makes a server that has no Copy refuse requests to move, with an explanation.
 func RefuseMoves(b *backend.Backend, h Host) {
-	takeOrders(b, func(ctx context.Context, _ CutoverOptions, _ func(Event)) error {
+	registerMoveHandlers(b, func(ctx context.Context, _ CutoverOptions, _ func(Event)) error {
 		_, err := h.Stage(ctx).After(CommandMove)
 		return cmp.Or(err, errors.New("this server copies nothing: restart it with the line `join` in hquorum.yaml"))
 	})
 }
 
-// takeOrders registers the handlers that start and cancel a move.
-func takeOrders(b *backend.Backend, perform mover) {
+// registerMoveHandlers registers the handlers that start and cancel a move.
+func registerMoveHandlers(b *backend.Backend, perform moveFunc) {
 	var moving atomic.Pointer[context.CancelFunc]
 	b.Handle(http.MethodPost+" "+movePath, moveHandler(perform, &moving))
 	b.Handle(http.MethodPost+" "+cancelPath, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
@@ -115,15 +118,16 @@ func takeOrders(b *backend.Backend, perform mover) {
 	}))
 }
 
-// moveHandler performs the move, and answers with lines of JSON. Meanwhile, moving holds the function that cancels it.
-func moveHandler(perform mover, moving *atomic.Pointer[context.CancelFunc]) http.Handler {
+// moveHandler performs the move, and responds with lines of JSON. While it runs, moving holds the function that cancels
+// it.
+func moveHandler(perform moveFunc, moving *atomic.Pointer[context.CancelFunc]) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// net/http notices that the client has gone only after the body has been read.
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			return
 		}
 		lines, flush := json.NewEncoder(w), http.NewResponseController(w)
-		answer := func(line moveLine) {
+		respond := func(line moveLine) {
 			_ = errors.Join(lines.Encode(line), flush.Flush()) // the client may have gone
 		}
 		ctx, cancel := context.WithCancel(r.Context())
@@ -134,13 +138,13 @@ func moveHandler(perform mover, moving *atomic.Pointer[context.CancelFunc]) http
 			query := r.URL.Query()
 			o := CutoverOptions{DryRun: query.Has("dry-run"), Stopped: query["stopped"], Logs: query["logs"]}
 			err = perform(ctx, o, func(e Event) {
-				answer(moveLine{Event: &e, Taken: e.State == EventTaken})
+				respond(moveLine{Event: &e, Taken: e.State == EventTaken})
 			})
 		}
 		if err != nil {
-			answer(moveLine{Error: err.Error()})
+			respond(moveLine{Error: err.Error()})
 			return
 		}
-		answer(moveLine{End: true})
+		respond(moveLine{End: true})
 	})
 }

@@ -1,8 +1,3 @@
-// Package wayback plans what the operator does after `hquorum leave` has written a ZooKeeper's data directory.
-//
-// It promises that its commands delete nothing, replace no data when they are repeated, and start no ZooKeeper that
-// lacks the new snapshot. They expect root, ssh, systemd, and the same directories on all machines. The package
-// only reads files, and is safe for concurrent use.
 package migrate
 
 import (
@@ -16,12 +11,18 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// RollbackPlan describes a way back.
+// This file plans what the operator does after `hquorum leave` has written a ZooKeeper's data directory.
+//
+// The planned commands delete nothing, replace no data when they are repeated, and start no ZooKeeper that lacks the
+// new snapshot. They expect root, ssh, systemd, and the same directories on all machines. The planning itself changes
+// no file, and is safe for concurrent use.
+
+// RollbackPlan holds the steps and warnings for going back from hquorum to ZooKeeper.
 type RollbackPlan struct {
-	target   persistence.Target
-	others   []string // the hosts that need a copy
-	staged   bool     // the directory is not a ZooKeeper's dataDir
-	warnings []string
+	target     persistence.Target
+	otherHosts []string // the hosts that need a copy
+	staged     bool     // the directory is not a ZooKeeper's dataDir
+	warnings   []string
 }
 
 // Placeholders for what hquorum does not know.
@@ -30,33 +31,34 @@ const (
 	anyDir  = "DATADIR"
 )
 
-// PlanRollback plans the way back through a directory. servers describes the former ZooKeeper as for ensemble.Former. If that
-// is unknown, the hosts of hquorum's other members stand in for it.
+// PlanRollback plans a rollback whose data is written to t. servers describes the former ZooKeeper, as a configuration
+// for ensemble.ParseVoters or the address of a standalone server. If it is empty, the hosts of hquorum's other members
+// are used instead.
 func PlanRollback(t persistence.Target, servers string, members []string) RollbackPlan {
 	p, voters := RollbackPlan{target: t}, ensemble.ParseVoters(servers)
 	all := slices.Concat(voters.Servers, voters.Observers)
 	for _, s := range all {
 		if s.ID != t.ID {
-			p.others = append(p.others, s.Name())
+			p.otherHosts = append(p.otherHosts, s.Name())
 		}
 	}
 	switch {
 	case len(all) > 0:
-		p.staged = len(p.others) == len(all)
+		p.staged = len(p.otherHosts) == len(all)
 	case t.ID == "" && !t.Used:
-		p.staged, p.others = true, []string{anyHost}
+		p.staged, p.otherHosts = true, []string{anyHost}
 	case t.ID == "" || servers != "": // a standalone server
 	case len(members) > 0:
-		p.others = members
+		p.otherHosts = members
 		p.warn("hquorum does not know the ZooKeepers' hosts, and assumes those of its members")
 	default:
-		p.others = []string{anyHost}
+		p.otherHosts = []string{anyHost}
 	}
 	if p.staged {
 		p.warn(t.Dir + " is not the dataDir of one of the ZooKeepers (see zoo.cfg, and its file myid), so none of " +
 			"them will read it. Run hquorum leave with the right directory, or replace " + anyDir + " in the steps")
 	}
-	if slices.Contains(p.others, anyHost) {
+	if slices.Contains(p.otherHosts, anyHost) {
 		p.warn("hquorum does not know the ZooKeepers' hosts: repeat the steps with " + anyHost + " for each")
 	}
 	if t.Logs == "" && !t.Logged {
@@ -78,16 +80,16 @@ func (p *RollbackPlan) Steps(zxid znode.Zxid) (steps []string) {
 	if p.staged {
 		dir = anyDir
 	}
-	if len(p.others) > 0 {
+	if len(p.otherHosts) > 0 {
 		steps = append(steps, "# Copy the data. Without it, a ZooKeeper lacks every write since the move.")
 	}
-	for _, host := range p.others {
+	for _, host := range p.otherHosts {
 		steps = append(steps, pack+" | "+remote(host, p.unpack(dir, zxid)))
 	}
 	start := fmt.Sprintf("ls %s/version-2/%s && { systemctl disable --now hquorum; systemctl enable --now zookeeper; }",
 		dir, file)
 	steps = append(steps, "# Stop hquorum, and start the ZooKeepers that have the data.")
-	for _, host := range p.others {
+	for _, host := range p.otherHosts {
 		steps = append(steps, remote(host, start)+" </dev/null") // ssh would swallow the lines pasted after it
 	}
 	if !p.staged {

@@ -9,7 +9,7 @@ import (
 
 const servers = "server.1=zk1:1:2\nserver.2=zk2:1:2\nserver.3=zk3:1:2:observer\n"
 
-func TestPlan(t *testing.T) {
+func TestRollbackPlanFindsHostsAndWarnsOfWrongDirectories(t *testing.T) {
 	used := func(id string, logged bool) persistence.Target {
 		return persistence.Target{Member: persistence.Member{ID: id, Dir: "/zk"}, Used: true, Logged: logged}
 	}
@@ -26,7 +26,7 @@ func TestPlan(t *testing.T) {
 		{used("1", true), "", "b c", "assumes those of its members"},
 	} {
 		p := PlanRollback(c.target, c.servers, []string{"b", "c"})
-		hosts, warning := strings.Join(p.others, " "), strings.Join(p.Warnings(), "\n")
+		hosts, warning := strings.Join(p.otherHosts, " "), strings.Join(p.Warnings(), "\n")
 		if hosts != c.hosts || !strings.Contains(warning, c.warning) || c.warning == "" && warning != "" {
 			t.Errorf("New(%+v, %q) = %q, %q; want %q, %q", c.target, c.servers, hosts, warning, c.hosts, c.warning)
 		}

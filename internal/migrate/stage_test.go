@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestStates(t *testing.T) {
+func TestEachStateAcceptsOnlyItsCommands(t *testing.T) {
 	running, reached := []string{"zk2"}, map[State]bool{StageOf(StageFacts{}).State: true}
 	for _, c := range []struct {
 		facts    StageFacts
@@ -35,7 +35,7 @@ func TestStates(t *testing.T) {
 				c.facts, got.State, accepted, c.state, c.accepted)
 		}
 	}
-	if len(reached) != len(table) {
-		t.Errorf("got the states %v; want all %d", reached, len(table))
+	if len(reached) != len(stateTable) {
+		t.Errorf("got the states %v; want all %d", reached, len(stateTable))
 	}
 }

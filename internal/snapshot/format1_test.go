@@ -111,8 +111,8 @@ func TestRestoreOverTheFirstRelease(t *testing.T) {
 	})
 }
 
-// TestZxidsTellTheTime checks that zxids after a restore follow the clock, and do not run ahead of it.
-func TestZxidsTellTheTime(t *testing.T) {
+// TestZxidsFollowTheClockAfterARestore checks that zxids after a restore follow the clock, and do not run ahead of it.
+func TestZxidsFollowTheClockAfterARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := serve(t, memstore.New())
 		file := save(t, a.store)
@@ -125,9 +125,11 @@ func TestZxidsTellTheTime(t *testing.T) {
 	})
 }
 
-// TestTooLarge checks that a record that is too large for the store is detected before anything is deleted.
-func TestTooLarge(t *testing.T) {
-	st := memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 500_000}}).Open("/x/", nil)
+// TestRestoreRefusesAnOversizedRecordBeforeDeleting checks that a record that is too large for the store is detected
+// before anything is deleted.
+func TestRestoreRefusesAnOversizedRecordBeforeDeleting(t *testing.T) {
+	limits := store.Limits{Ops: 8, Compares: 8, Bytes: 500_000}
+	st := memstore.NewServer(memstore.Options{Limits: limits}).Open("/x/", nil)
 	if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: "t/old", Value: []byte("x")}}}); err != nil {
 		t.Fatal(err)
 	}
@@ -141,8 +143,8 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// TestUnreadable checks that an unreadable record is reported, and is not fatal.
-func TestUnreadable(t *testing.T) {
+// TestRestoreLogsAnUnreadableRecordAndContinues checks that an unreadable record is reported, and is not fatal.
+func TestRestoreLogsAnUnreadableRecordAndContinues(t *testing.T) {
 	root := record.AppendNode(nil, record.Node{ACL: znode.OpenACL})
 	file := made(t, "", snapshot.Record{Key: "z/", Value: root}, snapshot.Record{Key: "z/torn", Value: []byte{9}})
 	var log strings.Builder

@@ -1,4 +1,6 @@
-// Package fromzk makes a snapshot of any quorum of ZooKeeper's protocol, for those
+package snapshot
+
+// SaveZooKeeper makes a snapshot of any quorum of ZooKeeper's protocol, for those
 // who move to hquorum.
 //
 // It promises that the snapshot has all znodes that are not ephemeral with their
@@ -14,4 +16,3 @@
 // It asks for a session that may read everything. It owns no goroutine.
 //
 // The truth is ZooKeeper's DataTree and DataNode.
-package snapshot

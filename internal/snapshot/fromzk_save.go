@@ -15,12 +15,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file saves the tree of a running ZooKeeper through a client session. fromzk_doc.go lists what it promises.
+
 // ErrHidden means that the session lacks the permission to read the whole tree.
 var ErrHidden = errors.New("may not be read by this session, and a snapshot must be complete; " +
 	"log in with --zk-auth (--zk-sasl-user, --zk-cert), or as the super user")
 
-// SaveZooKeeper reads the tree through s, and writes it to out as a snapshot. It holds the whole tree in memory. It calls
-// changed for each znode that has changed since it began, and fails if that returns an error.
+// SaveZooKeeper reads the tree through s, and writes it to out as a snapshot. It holds the whole tree in memory. It
+// calls changed for each znode that has changed since it began, and fails if that returns an error.
 func SaveZooKeeper(
 	ctx context.Context, s *zkclient.Session, out io.Writer, o Options, changed func(znode.Path) error,
 ) (Info, error) {
@@ -41,6 +43,7 @@ func SaveZooKeeper(
 	return SaveTree(w.tree, out, o)
 }
 
+// zkWalk is the state of SaveZooKeeper while it walks the tree.
 type zkWalk struct {
 	s        *zkclient.Session
 	tree     *datatree.Tree
@@ -53,15 +56,15 @@ type zkWalk struct {
 // sent.
 const maxDataInFlight = 4 << 20
 
-// read adds znodes to the tree, and returns their children. It skips those that are ephemeral, or deleted in the
-// meantime. It begins with the ACLs, whose Stats tell how much data there is, and which znodes have children.
+// read adds znodes to the tree, and returns their children. It skips those that are ephemeral, or were deleted in the
+// meantime. It reads the ACLs first, because their Stats show how much data there is, and which znodes have children.
 func (w *zkWalk) read(ctx context.Context, paths []znode.Path) ([]zkclient.Listing, error) {
 	acls, err := w.s.ACLOfEach(ctx, paths)
 	if err != nil {
 		return nil, err
 	}
 	listings := make([]zkclient.Listing, len(paths))
-	var batch []part
+	var batch []partialZnode
 	size := 0
 	for i, a := range acls {
 		listings[i].Path = a.Path
@@ -69,10 +72,10 @@ func (w *zkWalk) read(ctx context.Context, paths []znode.Path) ([]zkclient.Listi
 			return nil, err
 		}
 		if a.Err == nil && a.Response.Stat.EphemeralOwner.Kind() != znode.Ephemeral {
-			if slices.ContainsFunc(a.Response.ACL, masked) {
+			if slices.ContainsFunc(a.Response.ACL, hasMaskedDigest) {
 				return nil, fmt.Errorf("%s %w", a.Path, ErrHidden)
 			}
-			batch = append(batch, part{&listings[i], a.Response})
+			batch = append(batch, partialZnode{&listings[i], a.Response})
 			size += int(a.Response.Stat.DataLength)
 		}
 		if size >= maxDataInFlight || i == len(acls)-1 {
@@ -85,14 +88,14 @@ func (w *zkWalk) read(ctx context.Context, paths []znode.Path) ([]zkclient.Listi
 	return listings, nil
 }
 
-// part is a znode of which only the ACL is known.
-type part struct {
+// partialZnode is a znode whose ACL has been read, but not yet its data or children.
+type partialZnode struct {
 	*zkclient.Listing
-	first proto.GetACLResponse
+	aclResponse proto.GetACLResponse
 }
 
 // complete reads the data and the children of znodes, and adds them to the tree.
-func (w *zkWalk) complete(ctx context.Context, batch []part) error {
+func (w *zkWalk) complete(ctx context.Context, batch []partialZnode) error {
 	var paths, parents []znode.Path
 	for _, p := range batch {
 		paths = append(paths, p.Path)
@@ -119,7 +122,7 @@ func (w *zkWalk) complete(ctx context.Context, batch []part) error {
 		if err := w.failure(p.Path, p.Err); err != nil {
 			return err
 		}
-		switch was, is := p.first.Stat, c.Response.Stat; {
+		switch was, is := p.aclResponse.Stat, c.Response.Stat; {
 		case p.Err != nil:
 		case is.Czxid == was.Czxid && is.Aversion == was.Aversion:
 			err = w.put(p, c.Response.Data, is)
@@ -133,7 +136,7 @@ func (w *zkWalk) complete(ctx context.Context, batch []part) error {
 	return nil
 }
 
-func (w *zkWalk) readAgain(ctx context.Context, p part) error {
+func (w *zkWalk) readAgain(ctx context.Context, p partialZnode) error {
 	if err := w.changed(p.Path); err != nil {
 		return err
 	}
@@ -144,25 +147,26 @@ func (w *zkWalk) readAgain(ctx context.Context, p part) error {
 	return err
 }
 
-func (w *zkWalk) put(p part, data []byte, stat znode.Stat) error {
+func (w *zkWalk) put(p partialZnode, data []byte, stat znode.Stat) error {
 	listed := p.Response.Stat
 	for _, zxid := range []znode.Zxid{stat.Mzxid, listed.Pzxid} {
-		if zxid > w.began && zxid <= w.s.LastZxid() { // a restored quorum can have znodes from its future
+		if zxid > w.began && zxid <= w.s.LastZxid() { // after a restore, znodes can have higher zxids
 			if err := w.changed(p.Path); err != nil {
 				return err
 			}
 		}
 	}
-	made := creates(listed.Cversion, len(p.Response.Children))
-	if w.s.Zetcd() { // its cversion misses expired children, so this upper bound repeats no sequence number
-		made = listed.Cversion + 1
+	created := createCount(listed.Cversion, len(p.Response.Children))
+	if w.s.Zetcd() { // zetcd's cversion misses expired children; this upper bound repeats no sequence number
+		created = listed.Cversion + 1
 	}
 	w.tree.Put(p.Path, datatree.Node{
 		Node: record.Node{
-			Data: data, ACL: p.first.ACL, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime, Mtime: stat.Mtime,
+			Data: data, ACL: p.aclResponse.ACL, Czxid: stat.Czxid, Mzxid: stat.Mzxid, Ctime: stat.Ctime,
+			Mtime:   stat.Mtime,
 			Version: stat.Version, Aversion: stat.Aversion, Owner: stat.EphemeralOwner,
 		},
-		Creates: made, Pzxid: listed.Pzxid,
+		Creates: created, Pzxid: listed.Pzxid,
 	})
 	w.tree.Zxid = max(w.tree.Zxid, stat.Czxid, stat.Mzxid, listed.Pzxid)
 	if w.progress != nil && w.tree.Len()%1000 == 0 {
@@ -182,11 +186,13 @@ func (w *zkWalk) failure(p znode.Path, err error) error {
 	return err
 }
 
-// masked reports whether ZooKeeper has hidden the digest of an entry.
-func masked(a znode.ACL) bool { return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") }
+// hasMaskedDigest reports whether ZooKeeper has hidden the digest in an ACL entry.
+func hasMaskedDigest(a znode.ACL) bool {
+	return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x")
+}
 
-// creates returns how many children a znode has ever had. A Stat's cversion is 2 * creates - children, which overflows
-// from 2^30 creates on.
-func creates(cversion int32, children int) int32 {
+// createCount returns how many children a znode has ever had. A Stat's cversion is 2 * creates - children, which
+// overflows from 2^30 creates on.
+func createCount(cversion int32, children int) int32 {
 	return int32((uint32(cversion) + uint32(children)) / 2)
 }

@@ -20,7 +20,7 @@ func TestSequenceCounterSurvives(t *testing.T) {
 	for _, want := range []int32{3, 1<<30 - 1, 1 << 30, 1<<30 + 5, math.MaxInt32} {
 		for children := range 4 {
 			stat := (&datatree.Node{Creates: want}).Stat(children)
-			if got := creates(stat.Cversion, children); got != want {
+			if got := createCount(stat.Cversion, children); got != want {
 				t.Errorf("creates(%d, %d) = %d; want %d", stat.Cversion, children, got, want)
 			}
 		}

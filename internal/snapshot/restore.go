@@ -19,9 +19,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file restores a snapshot. It reads the whole tree into memory, marks the store as being restored, deletes the
+// old keys, writes the new ones in batches, and finally replaces the marker. No server loads the store while the marker
+// is there.
+
 // RestoreOptions configures Restore and RestoreTree.
 type RestoreOptions struct {
-	Prefix string // of the store's keys, for messages
+	Prefix string // the prefix of the store's keys, for messages
 	// Clear deletes everything below the prefix first.
 	Clear bool
 	// KeepSessions also restores the sessions and their ephemeral znodes. They expire unless their clients
@@ -35,7 +39,7 @@ type RestoreOptions struct {
 	While []store.Compare
 	// DryRun changes nothing.
 	DryRun bool
-	// Alone says that no other process can reach the store, which skips the check for running servers.
+	// Alone means that no other process can reach the store, so the check for running servers is skipped.
 	Alone bool
 	// Log receives status messages. Progress, if set, is called with the number of bytes written so far.
 	Log      zerolog.Logger
@@ -45,7 +49,7 @@ type RestoreOptions struct {
 // Report describes what Restore did, or would do.
 type Report struct {
 	Info Info `json:"snapshot"`
-	// Deleted counts the keys that existed before. Resumed says that an interrupted restore had left them.
+	// Deleted counts the keys that existed before. Resumed means that an interrupted restore had left them.
 	Deleted int  `json:"deleted"`
 	Resumed bool `json:"resumed"`
 	// Sessions and Ephemerals count what was restored, and DroppedEphemerals the ephemeral znodes that were not.
@@ -69,16 +73,16 @@ func Restore(ctx context.Context, st store.Store, file io.Reader, o RestoreOptio
 
 // restore is the state of a restore in progress.
 type restore struct {
-	st     store.Store
-	o      RestoreOptions
-	target *target
-	info   Info
-	last   znode.Zxid // the highest zxid in the tree
-	floor  znode.Zxid
-	image  *replica.Image
-	others []store.Op // the writes for keys that are not part of the tree
-	depth  int        // the length of the longest table history in others
-	report Report
+	st               store.Store
+	o                RestoreOptions
+	target           *target
+	info             Info
+	last             znode.Zxid // the highest zxid in the tree
+	floor            znode.Zxid // all future zxids are above it; see setFloor
+	image            *replica.Image
+	otherOps         []store.Op // the writes for keys that are not part of the tree
+	maxTableVersions int        // the length of the longest table history in others
+	report           Report
 	// largest is the largest record.
 	largest struct {
 		key   string
@@ -114,7 +118,8 @@ func (r *restore) run(ctx context.Context, load func() error) (_ Report, err err
 	}
 	const overheadBytes = 1 << 10 // what is written together with a record
 	if limits := r.st.Limits(); r.largest.bytes+overheadBytes > limits.Bytes {
-		return Report{}, fmt.Errorf("%w: %s has %d bytes, and this store takes %d", store.ErrTooLarge, r.largest.key, r.largest.bytes, limits.Bytes)
+		return Report{}, fmt.Errorf("%w: %s has %d bytes, and this store takes %d", store.ErrTooLarge, r.largest.key,
+			r.largest.bytes, limits.Bytes)
 	}
 	if !r.o.DryRun {
 		err = r.write(ctx)
@@ -122,8 +127,8 @@ func (r *restore) run(ctx context.Context, load func() error) (_ Report, err err
 	return r.report, err
 }
 
-// setFloor chooses the zxid above which the restored tree continues. It is the highest of the clock's zxid, the last
-// one of the tree that is replaced, and the snapshot's last one as if that had risen with the clock ever since.
+// setFloor chooses the zxid above which the restored tree continues. It is the highest of three: the zxid that the
+// clock gives, the last zxid of the tree that is replaced, and the snapshot's last zxid advanced by the snapshot's age.
 func (r *restore) setFloor() {
 	const maxClockSkew = time.Minute
 	age := max(time.Since(r.info.Made), 0) + maxClockSkew
@@ -146,7 +151,7 @@ func (r *restore) write(ctx context.Context) error {
 		return err
 	}
 	b.written, b.progress = 0, r.o.Progress
-	for _, op := range r.others {
+	for _, op := range r.otherOps {
 		if err := b.add(ctx, op); err != nil {
 			return err
 		}
@@ -169,10 +174,14 @@ func (r *restore) begin(ctx context.Context) (*batch, error) {
 	txn := store.Txn{
 		Compares: append([]store.Compare{
 			{Key: record.MetaKey, ModRevision: r.target.metaRev},
-			{Key: record.HeadKey, ModRevision: r.target.headRev}, {Key: record.WriterKey, ModRevision: r.target.writerRev},
+			{Key: record.HeadKey, ModRevision: r.target.headRev},
+			{Key: record.WriterKey, ModRevision: r.target.writerRev},
 			{Key: record.SourceKey, ModRevision: r.target.sourceRev},
 		}, r.o.While...),
-		Ops: []store.Op{{Key: record.MetaKey, Value: marker}, {Key: record.HeadKey, Delete: true}, {Key: record.WriterKey, Delete: true}},
+		Ops: []store.Op{
+			{Key: record.MetaKey, Value: marker},
+			{Key: record.HeadKey, Delete: true}, {Key: record.WriterKey, Delete: true},
+		},
 	}
 	for {
 		rev, err := r.st.Commit(ctx, txn)
@@ -181,7 +190,7 @@ func (r *restore) begin(ctx context.Context) (*batch, error) {
 			return nil, ErrChanged
 		case err != nil:
 			return nil, err
-		case rev > store.Revision(r.depth):
+		case rev > store.Revision(r.maxTableVersions):
 			return newBatch(r.st, rev), nil
 		}
 		// Table versions are revisions, and the restored ones must be below all future ones. Commit again
@@ -208,24 +217,25 @@ func (r *restore) clear(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// first returns the ops that turn the stored pages into a tree, either an independent one or the copy of a
+// activationOps returns the ops that turn the stored pages into a tree, either an independent one or the copy of a
 // running ZooKeeper. A tree that comes from a ZooKeeper with its sessions can later move back there.
-func (r *restore) first() []store.Op {
+func (r *restore) activationOps() []store.Op {
 	back := store.Op{Key: record.ReturnKey, Value: []byte{}}
 	switch {
 	case r.o.Source != nil:
-		return append(r.image.FirstAt(time.Now(), r.last), back, store.Op{Key: record.SourceKey, Value: r.o.Source.Append(nil)})
+		return append(r.image.FirstAt(time.Now(), r.last), back,
+			store.Op{Key: record.SourceKey, Value: r.o.Source.Append(nil)})
 	case r.info.Origin == FromZooKeeper && r.report.Sessions > 0:
 		return append(r.image.First(time.Now(), r.floor), back)
 	}
 	return r.image.First(time.Now(), r.floor)
 }
 
-// finish commits the ops of first, after which servers can load the tree.
+// finish commits the ops of activationOps, after which servers can load the tree.
 func (r *restore) finish(ctx context.Context, b *batch) error {
 	_, err := checksum.New(r.st).Commit(ctx, store.Txn{
 		Compares: []store.Compare{{Key: record.MetaKey, ModRevision: b.meta}},
-		Ops:      r.first(),
+		Ops:      r.activationOps(),
 	})
 	switch {
 	case errors.Is(err, store.ErrConflict):
@@ -246,7 +256,7 @@ const (
 // batch collects ops and commits them, on condition that the meta record is still this restore's marker.
 type batch struct {
 	st     store.Store
-	meta   store.Revision
+	meta   store.Revision // the revision of this restore's marker
 	limits store.Limits
 	txn    store.Txn
 	bytes  int
@@ -264,7 +274,8 @@ func newBatch(st store.Store, meta store.Revision) *batch {
 func (b *batch) add(ctx context.Context, op store.Op) error {
 	size := len(op.Key) + len(op.Value)
 	if size > b.limits.Bytes {
-		return fmt.Errorf("%w: %s has %d bytes, and this store takes %d", store.ErrTooLarge, op.Key, len(op.Value), b.limits.Bytes)
+		return fmt.Errorf("%w: %s has %d bytes, and this store takes %d", store.ErrTooLarge, op.Key, len(op.Value),
+			b.limits.Bytes)
 	}
 	if len(b.txn.Ops) > 0 && (len(b.txn.Ops) >= b.limits.Ops || b.bytes+size > min(maxBatchBytes, b.limits.Bytes)) {
 		if err := b.flush(ctx); err != nil {
@@ -321,10 +332,10 @@ func (r *restore) read(file io.Reader) (err error) {
 				// Renumber past versions from 1, so that they keep their order and stay below all future revisions.
 				if table, ok := pastVersion(rec.Key); ok {
 					history[table]++
-					r.depth = max(r.depth, history[table])
+					r.maxTableVersions = max(r.maxTableVersions, history[table])
 					op.Key = store.Key(fmt.Sprintf("%s%016x", table, history[table]))
 				}
-				r.others = append(r.others, op)
+				r.otherOps = append(r.otherOps, op)
 				return nil
 			case kind == record.KindSession && !r.o.KeepSessions:
 				return nil
@@ -336,7 +347,7 @@ func (r *restore) read(file io.Reader) (err error) {
 		// Return the revision whose zxids start at the floor.
 		return store.Revision(r.floor-znode.Zxid(info.Base)) >> 12, err
 	}, r.o.Log)
-	r.others = append(r.others, rollback.Restore{Time: time.Now(), Made: r.info.Made}.Put())
+	r.otherOps = append(r.otherOps, rollback.Restore{Time: time.Now(), Made: r.info.Made}.Put())
 	return err
 }
 
@@ -345,7 +356,8 @@ func (r *restore) read(file io.Reader) (err error) {
 func pastVersion(key string) (table string, ok bool) {
 	const digits = 16
 	cut := len(key) - digits
-	if !strings.HasPrefix(key, "h/") || cut < 1 || key[cut-1] != '/' || strings.Trim(key[cut:], "0123456789abcdef") != "" {
+	if !strings.HasPrefix(key, "h/") || cut < 1 || key[cut-1] != '/' ||
+		strings.Trim(key[cut:], "0123456789abcdef") != "" {
 		return "", false
 	}
 	return key[:cut], true

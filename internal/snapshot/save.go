@@ -21,10 +21,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file saves a store's tree as a snapshot. If the stored tree is damaged or gone, it can save the tree in a
+// running server's memory instead.
+
 // Options configures Save and SaveTree.
 type Options struct {
-	Prefix  string  // of the store's keys, for the header
-	Version string  // of this hquorum, for the header
+	Prefix  string  // the prefix of the store's keys, for the header
+	Version string  // hquorum's version, for the header
 	Packing Packing // Gzip if empty
 	// Progress, if set, is called periodically with the number of records written.
 	Progress func(records int)
@@ -34,7 +37,7 @@ type Options struct {
 	// or if Rescue is set.
 	Served *replica.Replica
 	Rescue bool
-	// Replaced says that the store's answers are worthless. Only Served is saved then.
+	// Replaced means that the store's content cannot be trusted, so only Served is saved.
 	Replaced bool
 	// Advice is added to the error if the store cannot be read.
 	Advice string
@@ -62,7 +65,8 @@ func (o Options) progress(records int) {
 // ErrChanged, record.ErrRestoring, record.ErrVersion, record.ErrDamaged or an error of package store.
 func Save(ctx context.Context, st store.Store, out io.Writer, o Options) (Info, error) {
 	w, err := NewWriter(out, Header{
-		Made: o.made(), Prefix: o.Prefix, Cluster: Hex(st.ClusterID()), Hquorum: o.Version, Origin: FromHquorum, Packing: o.Packing,
+		Made: o.made(), Prefix: o.Prefix, Cluster: Hex(st.ClusterID()), Hquorum: o.Version, Origin: FromHquorum,
+		Packing: o.Packing,
 	})
 	if err != nil {
 		return Info{}, err
@@ -81,10 +85,10 @@ func Retryable(err error) bool {
 }
 
 func save(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
-	c, err := o.choose(ctx, st)
+	c, err := o.chooseTree(ctx, st)
 	switch {
 	case errors.Is(err, replica.ErrFormat):
-		return saveFormer(ctx, st, w, o)
+		return saveFormat1(ctx, st, w, o)
 	case err != nil:
 		return Info{}, fmt.Errorf("%w%s", err, o.Advice)
 	case !c.exists:
@@ -143,8 +147,8 @@ func (w *Writer) merge(ctx context.Context, tree iter.Seq2[string, []byte], othe
 	return nil
 }
 
-// loaded is the content of a store in the current format.
-type loaded struct {
+// storeContent is the content of a store in the current format.
+type storeContent struct {
 	tree   *replica.Replica
 	exists bool // the store holds a tree
 	// others holds the keys that do not belong to hquorum's servers and have no lease.
@@ -152,8 +156,8 @@ type loaded struct {
 }
 
 // load reads everything in st. The error matches replica.ErrFormat if the data is of build 70f9f03.
-func load(ctx context.Context, st store.Store) (*loaded, error) {
-	l := &loaded{tree: replica.New(zerolog.Nop(), replica.Hooks{})} // no log: the servers report problems
+func load(ctx context.Context, st store.Store) (*storeContent, error) {
+	l := &storeContent{tree: replica.New(zerolog.Nop(), replica.Hooks{})} // no log: the servers report problems
 	return l, l.tree.Load(func(each func(store.KV) error) (store.Revision, error) {
 		return checksum.New(st).Load(ctx, func(kv store.KV) error {
 			kind, _, _ := record.ParseKey(string(kv.Key))
@@ -163,7 +167,7 @@ func load(ctx context.Context, st store.Store) (*loaded, error) {
 				return ctx.Err()
 			case kind != record.KindOther:
 				return each(kv)
-			case kv.Lease == 0 && !awaitsSurvivor(kv):
+			case kv.Lease == 0 && !isPendingSurviveNote(kv):
 				l.others = append(l.others, recordOf(kv))
 			}
 			return nil
@@ -171,18 +175,18 @@ func load(ctx context.Context, st store.Store) (*loaded, error) {
 	})
 }
 
-// awaitsSurvivor reports whether kv is the note with which `member survive` ends all sessions at the next start.
-// A snapshot leaves that decision to its restore. Otherwise, a build that ignores the note would keep it, and the
-// sessions would end at some later upgrade.
-func awaitsSurvivor(kv store.KV) bool {
+// isPendingSurviveNote reports whether kv is the note with which `member survive` ends all sessions at the next start.
+// Snapshots omit it, and leave that decision to the restore. Otherwise a build that ignores the note would keep it, and
+// the sessions would end at some later upgrade.
+func isPendingSurviveNote(kv store.KV) bool {
 	loss, ok := rollback.Losses.Decode(kv)
 	return ok && loss.Survived && !loss.Settled
 }
 
-// choose returns the stored tree, or the served one if there is proof that the store has lost it.
-func (o Options) choose(ctx context.Context, st store.Store) (*loaded, error) {
+// chooseTree returns the stored tree, or the served one if there is proof that the store has lost it.
+func (o Options) chooseTree(ctx context.Context, st store.Store) (*storeContent, error) {
 	if o.Replaced {
-		return &loaded{tree: o.Served, exists: true}, nil
+		return &storeContent{tree: o.Served, exists: true}, nil
 	}
 	if o.Served == nil {
 		return load(ctx, st)
@@ -191,7 +195,7 @@ func (o Options) choose(ctx context.Context, st store.Store) (*loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer release() // not after the writing, or a slow reader would hold up other snapshots and checks
+	defer release() // before the file is written, so that a slow reader delays no other snapshot or check
 	c, err := load(ctx, st)
 	if o.Rescue || errors.Is(err, record.ErrDamaged) || err == nil && !c.exists {
 		return rescue(ctx, st, o.Served)
@@ -200,8 +204,8 @@ func (o Options) choose(ctx context.Context, st store.Store) (*loaded, error) {
 }
 
 // rescue takes the tree from a server's memory, and the intact tables from st.
-func rescue(ctx context.Context, st store.Store, served *replica.Replica) (*loaded, error) {
-	l := &loaded{tree: served, exists: true}
+func rescue(ctx context.Context, st store.Store, served *replica.Replica) (*storeContent, error) {
+	l := &storeContent{tree: served, exists: true}
 	_, err := st.Load(ctx, func(kv store.KV) error {
 		if checksum.IsTable(kv.Key) && checksum.Intact(kv.Value) {
 			l.others = append(l.others, recordOf(kv))
@@ -215,8 +219,8 @@ func recordOf(kv store.KV) Record {
 	return Record{Key: string(kv.Key), Value: kv.Value, Revision: int64(kv.ModRevision)}
 }
 
-// saveFormer saves a store of build 70f9f03, whose records already have the snapshot's format.
-func saveFormer(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
+// saveFormat1 saves a store of build 70f9f03, whose records already have the snapshot's format.
+func saveFormat1(ctx context.Context, st store.Store, w *Writer, o Options) (Info, error) {
 	var meta record.Meta
 	rev, err := st.Load(ctx, func(kv store.KV) error {
 		if err := ctx.Err(); err != nil {
@@ -248,7 +252,8 @@ func transient(kv store.KV) bool {
 	switch kind, _, _ := record.ParseKey(string(kv.Key)); kind {
 	case record.KindNode, record.KindSession:
 		return false
-	case record.KindCounter, record.KindArrival, record.KindDeparture, record.KindMeta, record.KindClock, record.KindOther:
+	case record.KindCounter, record.KindArrival, record.KindDeparture, record.KindMeta, record.KindClock,
+		record.KindOther:
 		return kv.Lease != 0
 	default:
 		return true

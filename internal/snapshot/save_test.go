@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/memstore"
 )
 
-func TestOneSecondTreeAtATime(t *testing.T) {
+func TestSaveAndCheckWaitForEachOthersCopyOfTheTree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := serve(t, memstore.New())
 		defer q.close(t)

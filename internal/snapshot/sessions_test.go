@@ -15,8 +15,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// TestKeepSessionsAfterLoss saves a tree whose loss no server has settled yet. A stopped quorum can only be saved
-// after `member survive`, so that note must not overrule --keep-sessions. The note of a restored etcd does.
+// TestKeepSessionsAfterLoss saves a tree with a note of data loss that no server has acted on yet. A stopped quorum can
+// only be saved after `member survive`, so that command's note must not overrule --keep-sessions. The note of a
+// restored etcd does overrule it.
 func TestKeepSessionsAfterLoss(t *testing.T) {
 	for name, row := range map[string]struct {
 		survived bool
@@ -62,7 +63,8 @@ func TestKeepSessionsAfterLoss(t *testing.T) {
 	}
 }
 
-// A server may have worked for long after the snapshot. So it leaves at the restore, unless its session is kept.
+// A region server may have run long after the snapshot was made. So its departure gets the time of the restore, unless
+// its session is kept.
 func TestRestoreDatesItsDepartures(t *testing.T) {
 	for _, keep := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -108,7 +110,7 @@ func TestRestoreDatesItsDepartures(t *testing.T) {
 }
 
 // ZooKeeper cannot resume a session that was opened while no move back to ZooKeeper was planned.
-func TestSessionsWithoutAWayBack(t *testing.T) {
+func TestSessionsHaveForeignPasswordsWithoutARollback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := serve(t, memstore.New())
 		defer q.close(t)

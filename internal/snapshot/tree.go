@@ -17,6 +17,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file loads a snapshot into memory, and converts between ZooKeeper's trees, snapshots and stores.
+
 // Tree is the content of a snapshot, in memory.
 type Tree struct {
 	*datatree.Tree
@@ -158,7 +160,8 @@ func RestoreTree(ctx context.Context, st store.Store, t *datatree.Tree, o Restor
 	return r.run(ctx, func() error {
 		r.image, r.last = imageOf(t), t.Zxid
 		r.image.Copy = o.Source != nil
-		r.info.Made, r.info.Origin, r.info.Format, r.info.LastZxid = Options{}.made(), FromZooKeeper, record.Format, Hex(t.Zxid)
+		r.info.Made, r.info.Origin = Options{}.made(), FromZooKeeper
+		r.info.Format, r.info.LastZxid = record.Format, Hex(t.Zxid)
 		r.info.Znodes, r.info.Sessions = t.Len(), len(t.Sessions)
 		for p, n := range t.All() {
 			r.info.DataBytes += int64(len(n.Data))

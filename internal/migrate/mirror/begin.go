@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file makes the initial copy of a ZooKeeper's tree, and implements the Turn: a leased key that lets only one of
+// the servers on a store copy at a time.
+
 // Begin returns these errors if the store has a tree that is not a copy.
 var (
 	// ErrOwn means that the tree is in use, or was a copy and has replaced the ZooKeeper.
@@ -24,7 +27,7 @@ var (
 		"delete its data directory (in an etcd of your own, its prefix), and join again")
 )
 
-// Replace says what Begin does with an existing copy.
+// Replace selects what Begin does with an existing copy.
 type Replace int
 
 const (
@@ -89,14 +92,16 @@ func (t *Turn) begin(ctx context.Context, st store.Store, c Copying) error {
 		end()
 		return errors.Join(err, ctx.Err())
 	}
-	t.ahead = readAhead(stream, tree.Zxid, end)
+	t.readAhead = readAhead(stream, tree.Zxid, end)
 	if there && c.Replace == ReplaceOlder {
 		if last, err := lastZxid(ctx, st); err != nil || last > tree.Zxid {
-			return cmp.Or(err, fmt.Errorf("%w: it ends at 0x%x, and the ZooKeeper's at 0x%x", ErrNewer, int64(last), int64(tree.Zxid)))
+			return cmp.Or(err, fmt.Errorf("%w: it ends at 0x%x, and the ZooKeeper's at 0x%x", ErrNewer, int64(last),
+				int64(tree.Zxid)))
 		}
 	}
 	o := c.Restore
-	o.Source, o.Clear = &record.CopySource{Since: time.Now().UnixMilli(), Servers: c.Servers()}, c.Replace != ReplaceNone
+	o.Source = &record.CopySource{Since: time.Now().UnixMilli(), Servers: c.Servers()}
+	o.Clear = c.Replace != ReplaceNone
 	o.While = []store.Compare{t.holds()}
 	_, err = snapshot.RestoreTree(ctx, st, tree, o)
 	switch {
@@ -118,7 +123,7 @@ func Exists(ctx context.Context, st store.Store) (bool, error) {
 	}
 	moved, err := keyExists(ctx, st, record.ReturnKey)
 	if err == nil && !moved {
-		moved, err = used(ctx, st)
+		moved, err = treeWasUsed(ctx, st)
 	}
 	switch {
 	case errors.Is(err, errReplaced):
@@ -134,11 +139,11 @@ func Exists(ctx context.Context, st store.Store) (bool, error) {
 // errFound stops a Load early.
 var errFound = errors.New("found")
 
-// errReplaced means that another server has begun to replace the tree while it was being examined.
+// errReplaced means that another server has begun to replace the tree while it was being read.
 var errReplaced = errors.New("the tree was replaced")
 
-// used reports whether a tree that is not a copy has anything beyond the built-in znodes.
-func used(ctx context.Context, st store.Store) (bool, error) {
+// treeWasUsed reports whether a tree that is not a copy has anything beyond the built-in znodes.
+func treeWasUsed(ctx context.Context, st store.Store) (bool, error) {
 	_, err := st.Load(ctx, func(kv store.KV) error {
 		more := false
 		var err error
@@ -201,22 +206,22 @@ const turnTimeout = 6 * time.Second
 
 // Turn is the right to copy a ZooKeeper into a store. Only one server has it at a time.
 type Turn struct {
-	rev     store.Revision // the revision of its key
-	since   store.Revision // the revision from which the store has this Turn's copy
-	release func()
-	ahead   *ahead // the changes since the copy began, until a Mirror takes them
+	rev       store.Revision // the revision at which this Turn wrote record.CopierKey
+	since     store.Revision // the revision from which the store has this Turn's copy
+	release   func()
+	readAhead *readAheadStream // the changes since the copy began, until a Mirror takes them
 }
 
 // End gives up the Turn. A Turn also ends when its server dies.
 func (t *Turn) End() {
-	if t.ahead != nil {
-		_ = t.ahead.Close() // it is not needed
-		t.ahead = nil
+	if t.readAhead != nil {
+		_ = t.readAhead.Close() // it is not needed
+		t.readAhead = nil
 	}
 	t.release()
 }
 
-// movingKey exists while a move waits.
+// movingKey exists while a move is in progress. Hold creates it, and Seize fails while it exists.
 const movingKey store.Key = "m/note/move/waiting"
 
 // Hold keeps other servers from seizing the Turn until release is called, or this server dies.
@@ -229,7 +234,7 @@ func (m *Mirror) Hold(ctx context.Context) (release func(), err error) {
 	return release, err
 }
 
-// HasTurn returns false if the store says that the Mirror has lost its Turn.
+// HasTurn returns false if the store confirms that the Mirror has lost its Turn, and true in all other cases.
 func (m *Mirror) HasTurn(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()

@@ -21,14 +21,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// unwritten is the Stream of an idle ZooKeeper.
-type unwritten struct{ ctx context.Context }
+// idleStream is the Stream of an idle ZooKeeper.
+type idleStream struct{ ctx context.Context }
 
-func (u unwritten) Next() (*datatree.Txn, error) { <-u.ctx.Done(); return nil, u.ctx.Err() }
-func (u unwritten) Close() error                 { return nil }
+func (u idleStream) Next() (*datatree.Txn, error) { <-u.ctx.Done(); return nil, u.ctx.Err() }
+func (u idleStream) Close() error                 { return nil }
 
 // A server that has a copy switches to the copy that replaces it, and serves that one after Release.
-func TestCopyMadeAnew(t *testing.T) {
+func TestServerSwitchesToAReplacedCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		st := server.Open("/x/", nil)
@@ -42,7 +42,7 @@ func TestCopyMadeAnew(t *testing.T) {
 					tree.Zxid = zxid
 					tree.Put(path, datatree.Node{Node: record.Node{ACL: znode.OpenACL, Czxid: zxid, Mzxid: zxid},
 						Pzxid: zxid})
-					return unwritten{ctx}, tree, nil
+					return idleStream{ctx}, tree, nil
 				},
 				Servers: func() string { return "a:1" }, Replace: mirror.ReplaceOlder,
 				Restore: snapshot.RestoreOptions{Log: zerolog.Nop()},
@@ -99,7 +99,7 @@ func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
 				Join: func(ctx context.Context, _ znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 					tree := datatree.New()
 					tree.Zxid = step.zxid
-					return unwritten{ctx}, tree, nil
+					return idleStream{ctx}, tree, nil
 				},
 				Servers: func() string { return "a:1" }, Replace: step.replace,
 			})
@@ -113,9 +113,9 @@ func TestOlderZooKeeperIsCopiedOnlyOnRequest(t *testing.T) {
 	})
 }
 
-// Exists tells a quorum that has been used from one that was only started. The latter is no sign that the
+// Exists distinguishes a quorum that has been used from one that was only started. The latter is no sign that the
 // ZooKeeper was replaced.
-func TestTreeThatIsNoCopy(t *testing.T) {
+func TestExistsDistinguishesUsedFromUnusedTrees(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		s, err := zkserver.New(t.Context(), zkserver.Config{}, server.Open("/x/", nil))

@@ -1,10 +1,3 @@
-// Package handover writes the records with which hquorum becomes the quorum in place of a ZooKeeper.
-//
-// A commit can take effect long after it was sent, when the ZooKeepers may serve again. So a handover is pending
-// until another record follows it, and any server can withdraw a pending handover. The package promises that it
-// withdraws none after a write. The caller decides whether the ZooKeepers serve.
-//
-// The records change no znode, and only their writer's ID tells them apart. All functions are safe for concurrent use.
 package mirror
 
 import (
@@ -20,14 +13,22 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// The writers of the records. The first two are followed by the last zxid before the handover.
+// This file writes the records with which hquorum becomes the quorum in place of a ZooKeeper.
+//
+// A commit can take effect long after it was sent, when the ZooKeepers may be serving again. So a handover is pending
+// until another record follows it, and any server can withdraw a pending handover. None is withdrawn after a write. The
+// caller decides whether the ZooKeepers are serving.
+//
+// The records change no znode, and differ only in their writer's ID. All functions here are safe for concurrent use.
+
+// The writer IDs that mark the records. The first two are prefixes, followed by the last zxid before the handover.
 const (
-	begun     = "handover:"
-	withdrawn = "withdrawn:"
-	finished  = "handed-over"
+	begunPrefix     = "handover:"
+	withdrawnPrefix = "withdrawn:"
+	finishedWriter  = "handed-over"
 )
 
-// Position is the end of the log at one moment. Whatever is written there fails if the log has grown since.
+// Position is the end of the log at one moment. A write at a Position fails if the log has grown since.
 type Position struct {
 	record.Head
 	rev    store.Revision
@@ -41,31 +42,31 @@ func PositionOf(server *zkserver.Server) Position {
 	return p
 }
 
-// Begin returns the transaction that lets the servers serve the tree. If a ZooKeeper could continue their sessions,
-// the zxids jump out of its reach.
+// Begin returns the transaction that lets the servers serve the tree. If a rollback is possible, so that a ZooKeeper
+// could resume the same sessions, the zxids jump far beyond those that it could reach.
 func (p Position) Begin() store.Txn {
 	last := p.Zxid
 	if p.server.Replica().CanReturn() {
 		last += replica.ZxidJump
 	}
-	writer := begun + strconv.FormatInt(int64(p.Zxid), 16)
+	writer := begunPrefix + strconv.FormatInt(int64(p.Zxid), 16)
 	return p.txn(writer, replica.NextZxid(last, time.Now()), store.Op{Key: record.SourceKey, Delete: true})
 }
 
 // Pending reports whether the last record begins a handover.
-func (p Position) Pending() bool { return strings.HasPrefix(p.Writer.ID, begun) }
+func (p Position) Pending() bool { return strings.HasPrefix(p.Writer.ID, begunPrefix) }
 
-// Settle ends a pending handover. It withdraws it if the ZooKeepers have returned, and otherwise makes it final.
-// Afterwards the server shows the result, which another server may have decided.
+// Settle ends a pending handover. It withdraws the handover if the ZooKeepers have started again (returned), and
+// otherwise makes it final. Afterwards the server's replica has the result, which another server may have decided.
 func (p Position) Settle(ctx context.Context, returned bool) error {
-	before, pending := strings.CutPrefix(p.Writer.ID, begun)
+	before, pending := strings.CutPrefix(p.Writer.ID, begunPrefix)
 	if !pending {
 		return nil
 	}
-	txn := p.txn(finished, p.Zxid+1)
+	txn := p.txn(finishedWriter, p.Zxid+1)
 	if returned {
 		left := record.CopySource{Since: time.Now().UnixMilli()}
-		txn = p.txn(withdrawn+before, p.Zxid+1, store.Op{Key: record.SourceKey, Value: left.Append(nil)})
+		txn = p.txn(withdrawnPrefix+before, p.Zxid+1, store.Op{Key: record.SourceKey, Value: left.Append(nil)})
 	}
 	return p.Commit(ctx, txn)
 }
@@ -79,11 +80,11 @@ func (p Position) Commit(ctx context.Context, txn store.Txn) error {
 }
 
 // Withdrawn reports whether the last record withdraws a handover.
-func (p Position) Withdrawn() bool { return strings.HasPrefix(p.Writer.ID, withdrawn) }
+func (p Position) Withdrawn() bool { return strings.HasPrefix(p.Writer.ID, withdrawnPrefix) }
 
 // LastChange returns the last zxid of a log, not counting a handover that was withdrawn.
 func LastChange(head record.Head) znode.Zxid {
-	before, is := strings.CutPrefix(head.Writer.ID, withdrawn)
+	before, is := strings.CutPrefix(head.Writer.ID, withdrawnPrefix)
 	zxid, err := strconv.ParseInt(before, 16, 64)
 	if !is || err != nil {
 		return head.Zxid

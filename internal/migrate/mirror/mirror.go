@@ -17,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file is the receiving half of a Mirror. It queues the ZooKeeper's transactions, reconnects when their stream
+// ends, and records what is known about the leader. write.go empties the queue.
+
 // These errors end Run for good.
 var (
 	// ErrBehind means that the ensemble no longer has the transactions that the copy lacks. Make a new copy with Begin.
@@ -33,25 +36,28 @@ type Mirror struct {
 	id     string // the writer's ID in the records
 	tree   *datatree.Tree
 
-	// Only the writing goroutine uses these fields.
+	// Only the writing goroutine uses these fields and tree: first Run, and after it has returned, Finish and Release.
 	head       record.Head
 	rev        store.Revision // the revision of record.HeadKey, which holds head
 	checkpoint znode.Zxid     // the last record that was written with a checkpoint
-	// applied is the next transaction to go into a record, if it has already been applied to tree.
-	applied *record.Txn
+	// carriedOver is the next transaction to go into a record, if it has already been applied to tree.
+	carriedOver *record.Txn
 	// pending is the record that is being written. tree already has its changes.
 	pending *record.Record
 
-	mu       sync.Mutex
-	queue    []received
+	// mu guards the fields from queue to leader.
+	mu sync.Mutex
+	// queue holds the transactions after status.Zxid, up to status.Known, in order. They stay in it until their
+	// record is committed.
+	queue    []queuedTxn
 	status   Status
 	evidence Evidence
 	leader   leader        // the leader of the last connection, or nil
-	arrived  chan struct{} // size 1
+	arrived  chan struct{} // size 1; wakes the writing goroutine
 }
 
-// received is a transaction with the time of its arrival.
-type received struct {
+// queuedTxn is a transaction with the time of its arrival.
+type queuedTxn struct {
 	*datatree.Txn
 	at time.Time
 }
@@ -155,7 +161,7 @@ func (m *Mirror) observe(ctx context.Context) error {
 			return err
 		}
 		m.mu.Lock()
-		m.queue = append(m.queue, received{txn, time.Now()})
+		m.queue = append(m.queue, queuedTxn{txn, time.Now()})
 		m.status.Known = txn.Zxid
 		m.mu.Unlock()
 		select {
@@ -212,7 +218,7 @@ func (m *Mirror) connected(s Stream) {
 	defer m.mu.Unlock()
 	m.status.Connected = true
 	m.evidence.Ended = time.Time{}
-	if a, is := s.(*ahead); is {
+	if a, is := s.(*readAheadStream); is {
 		s = a.Stream
 	}
 	m.leader, _ = s.(leader)

@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the sources of a ZooKeeper's transactions: an observer's connection to the leader, or a standalone
+// server's logs. It also buffers a stream while the initial copy is being stored.
+
 // Join starts following a ZooKeeper after the transaction last, which is 0 if the caller has no tree. It
 // returns a nil tree if the stream continues right after last. The error matches ErrBehind if the ZooKeeper
 // cannot continue from there.
@@ -24,7 +27,7 @@ type Stream interface {
 	Close() error
 }
 
-// leader is implemented by a Stream that comes from an ensemble's leader, which can answer questions.
+// leader is implemented by a Stream that comes from an ensemble's leader, which can be asked whether it still leads.
 type leader interface {
 	Ask() error
 	Answers() observer.Answers
@@ -48,17 +51,17 @@ func Observe(dial func(ctx context.Context) (net.Conn, error), learn func(config
 			return nil, nil, err
 		}
 		learn(o.Config())
-		return observed{o, stop}, t, nil
+		return observerStream{o, stop}, t, nil
 	}
 }
 
-type observed struct {
+type observerStream struct {
 	*observer.Observer
 	stop func() bool
 }
 
 // Close implements Stream.
-func (o observed) Close() error {
+func (o observerStream) Close() error {
 	o.stop()
 	return o.Observer.Close()
 }
@@ -77,27 +80,27 @@ func Read(dir string, o persistence.Options) Join {
 	}
 }
 
-// ahead is a Stream that reads ahead. It buffers the transactions that arrive while the tree is written to the
-// store, because a leader keeps only the most recent ones for a learner that reconnects.
-type ahead struct {
+// readAheadStream is a Stream that reads ahead. It buffers the transactions that arrive while the tree is written to
+// the store, because a leader keeps only the most recent ones for a learner that reconnects.
+type readAheadStream struct {
 	Stream
 	last    znode.Zxid // the stream starts after this transaction
-	end     func()     // cancels the context of its Join
+	cancel  func()     // cancels the context of its Join
 	running sync.WaitGroup
 
-	mu      sync.Mutex
+	mu      sync.Mutex // guards waiting and err
 	waiting []*datatree.Txn
 	err     error         // the error that ended the stream
 	arrived chan struct{} // size 1
 }
 
-func readAhead(s Stream, last znode.Zxid, end func()) *ahead {
-	a := &ahead{Stream: s, last: last, end: end, arrived: make(chan struct{}, 1)}
+func readAhead(s Stream, last znode.Zxid, cancel func()) *readAheadStream {
+	a := &readAheadStream{Stream: s, last: last, cancel: cancel, arrived: make(chan struct{}, 1)}
 	a.running.Go(a.read)
 	return a
 }
 
-func (a *ahead) read() {
+func (a *readAheadStream) read() {
 	for {
 		txn, err := a.Stream.Next()
 		a.mu.Lock()
@@ -117,7 +120,7 @@ func (a *ahead) read() {
 }
 
 // Next implements Stream.
-func (a *ahead) Next() (*datatree.Txn, error) {
+func (a *readAheadStream) Next() (*datatree.Txn, error) {
 	for {
 		a.mu.Lock()
 		if len(a.waiting) > 0 {
@@ -136,8 +139,8 @@ func (a *ahead) Next() (*datatree.Txn, error) {
 }
 
 // Close implements Stream.
-func (a *ahead) Close() error {
-	a.end()
+func (a *readAheadStream) Close() error {
+	a.cancel()
 	a.running.Wait()
 	return a.Stream.Close()
 }
@@ -145,14 +148,14 @@ func (a *ahead) Close() error {
 // join returns the stream that has been reading ahead since the copy began, if it starts right after last.
 // Otherwise it opens a new one.
 func (m *Mirror) join(ctx context.Context, last znode.Zxid) (Stream, *datatree.Tree, error) {
-	a := m.turn.ahead
-	if m.turn.ahead = nil; a == nil {
+	a := m.turn.readAhead
+	if m.turn.readAhead = nil; a == nil {
 		return m.follow(ctx, last)
 	}
 	if a.last != last {
 		_ = a.Close() // it is not needed
 		return m.follow(ctx, last)
 	}
-	context.AfterFunc(ctx, a.end)
+	context.AfterFunc(ctx, a.cancel)
 	return a, nil, nil
 }

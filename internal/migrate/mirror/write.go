@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file is the writing half of a Mirror. It turns the queued transactions into records of the log, and commits each
+// on condition that the log's head is unchanged and the Mirror still has the Turn.
+
 const (
 	// maxRecordTxns and maxRecordBytes limit a record. A record with a single transaction may be larger.
 	maxRecordTxns  = 1000
@@ -66,15 +69,15 @@ func (m *Mirror) Finish(ctx context.Context, rest []*datatree.Txn) error {
 	m.mu.Lock()
 	for _, txn := range rest {
 		if txn.Zxid > m.status.Known {
-			m.queue, m.status.Known = append(m.queue, received{txn, time.Now()}), txn.Zxid
+			m.queue, m.status.Known = append(m.queue, queuedTxn{txn, time.Now()}), txn.Zxid
 		}
 	}
 	m.mu.Unlock()
 	if err := m.drain(ctx); err != nil {
 		return err
 	}
-	return m.server.Replica().CatchUp(ctx,
-		m.server.Store()) // fails without a majority, even if nothing was left to write
+	// This fails without a majority, even if nothing was left to write.
+	return m.server.Replica().CatchUp(ctx, m.server.Store())
 }
 
 // next builds a record from the queued transactions. It returns nil if there are none.
@@ -89,20 +92,20 @@ func (m *Mirror) next() (*record.Record, error) {
 		if len(r.Txns) > 0 && txn.Zxid != r.Zxid+1 { // zxids jump after an election
 			break
 		}
-		if m.applied == nil {
+		if m.carriedOver == nil {
 			changes, err := m.apply(txn.Txn)
 			if err != nil {
 				return nil, err
 			}
-			m.applied = &record.Txn{Session: txn.Session, Time: txn.Time, Changes: changes}
+			m.carriedOver = &record.Txn{Session: txn.Session, Time: txn.Time, Changes: changes}
 		}
-		for i := range m.applied.Changes {
-			size += m.applied.Changes[i].Size()
+		for i := range m.carriedOver.Changes {
+			size += m.carriedOver.Changes[i].Size()
 		}
 		if len(r.Txns) > 0 && size > maxRecordBytes { // it goes into the next record
 			break
 		}
-		r.Txns, m.applied = append(r.Txns, *m.applied), nil
+		r.Txns, m.carriedOver = append(r.Txns, *m.carriedOver), nil
 		r.Zxid = txn.Zxid
 	}
 	if len(r.Txns) == 0 {
