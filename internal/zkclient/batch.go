@@ -8,11 +8,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file pipelines requests: a batch sends many at once, and then collects their replies. Walk uses batches to
+// traverse a tree in few round trips.
+
 // Window is how many requests a batch should have at most. It is half of ZooKeeper's default globalOutstandingLimit,
 // beyond which a server throttles its clients.
 const Window = 500
 
-// Result is the answer to one request of a batch.
+// Result is the response to one request of a batch.
 type Result[R any] struct {
 	Path     znode.Path
 	Response R
@@ -23,7 +26,7 @@ type Result[R any] struct {
 type Listing = Result[proto.GetChildren2Response]
 
 // ChildrenOfEach is Children for a batch of znodes. A batch sends all its requests at once, and returns their results
-// in the same order. Its error means that replies are missing.
+// in the same order. An error from the batch itself means that replies are missing.
 func (s *Session) ChildrenOfEach(ctx context.Context, paths []znode.Path, watch bool) ([]Listing, error) {
 	return batch[proto.GetChildren2Response](ctx, s, proto.OpGetChildren2, paths, func(p znode.Path) appender {
 		return proto.GetChildrenRequest{Path: p, Watch: watch}
@@ -72,12 +75,12 @@ func batch[R any, D decoderOf[R]](
 	for i, p := range paths {
 		results[i].Path, requests[i] = p, request(p)
 	}
-	replies, err := s.start(ctx, op, requests)
+	replies, err := s.sendBatch(ctx, op, requests)
 	if err != nil {
 		return nil, err
 	}
 	for range paths {
-		r, err := s.next(ctx, replies)
+		r, err := s.nextReply(ctx, replies)
 		if err != nil {
 			return nil, err
 		}
@@ -87,21 +90,21 @@ func batch[R any, D decoderOf[R]](
 	return results, nil
 }
 
-// start sends requests as soon as there is a connection.
-func (s *Session) start(parent context.Context, op proto.OpCode, requests []appender) (<-chan reply, error) {
+// sendBatch sends requests as soon as there is a connection.
+func (s *Session) sendBatch(parent context.Context, op proto.OpCode, requests []appender) (<-chan reply, error) {
 	ctx, cancel := s.withTimeout(parent)
 	defer cancel()
 	c, err := s.waitForConnection(ctx)
 	if err != nil {
 		return nil, s.late(parent, err, ErrNoConnection)
 	}
-	replies, err := s.post(ctx, c, op, requests...)
+	replies, err := s.enqueue(ctx, c, op, requests...)
 	return replies, s.late(parent, err, ErrNoAnswer)
 }
 
-// next returns the next reply of a batch. Each has Options.CallTimeout, so that a batch succeeds on a slow server
-// wherever single calls would.
-func (s *Session) next(parent context.Context, replies <-chan reply) (reply, error) {
+// nextReply returns the next reply of a batch. Each reply gets the full Options.CallTimeout, so that a batch succeeds
+// on a slow server wherever single calls would.
+func (s *Session) nextReply(parent context.Context, replies <-chan reply) (reply, error) {
 	select {
 	case r := <-replies: // most have arrived already, and need no timer
 		return r, r.err
@@ -113,11 +116,11 @@ func (s *Session) next(parent context.Context, replies <-chan reply) (reply, err
 	return r, s.late(parent, err, ErrNoAnswer)
 }
 
-// Walk calls visit for root and its descendants, parents first and siblings by name, until list or visit fails. It
-// gets their children from list, which must return one Listing for each path. Walk lists only among the next Window
-// znodes that it knows, so it is at most that far ahead of visit on each level of the tree.
+// Walk calls visit for root and its descendants, parents first and siblings by name, until list or visit fails. It gets
+// their children from list, which must return one Listing for each path. Walk passes list only paths from among the
+// next Window znodes to be visited, so it is at most that far ahead of visit on each level of the tree.
 func Walk(root znode.Path, list func([]znode.Path) ([]Listing, error), visit func(Listing) error) error {
-	for todo := []step{{path: root}}; len(todo) > 0; {
+	for todo := []walkEntry{{path: root}}; len(todo) > 0; {
 		var err error
 		if next := todo[len(todo)-1]; next.listing == nil {
 			todo, err = listAhead(todo, list)
@@ -131,14 +134,14 @@ func Walk(root znode.Path, list func([]znode.Path) ([]Listing, error), visit fun
 	return nil
 }
 
-// step is a znode that Walk has not visited yet.
-type step struct {
+// walkEntry is a znode that Walk has not visited yet.
+type walkEntry struct {
 	path    znode.Path
-	listing *Listing // nil until the znode is listed, and its children are steps too
+	listing *Listing // nil until the znode has been listed and its children added as steps
 }
 
 // listAhead lists the znodes near the top of the stack todo, and inserts their children.
-func listAhead(todo []step, list func([]znode.Path) ([]Listing, error)) ([]step, error) {
+func listAhead(todo []walkEntry, list func([]znode.Path) ([]Listing, error)) ([]walkEntry, error) {
 	rest := max(len(todo)-Window, 0)
 	ahead := slices.Clone(todo[rest:])
 	var paths []znode.Path
@@ -158,7 +161,7 @@ func listAhead(todo []step, list func([]znode.Path) ([]Listing, error)) ([]step,
 			s.listing, listings = &listings[last], listings[:last]
 			slices.Sort(s.listing.Response.Children)
 			for _, name := range slices.Backward(s.listing.Response.Children) {
-				todo = append(todo, step{path: s.path.Child(name)})
+				todo = append(todo, walkEntry{path: s.path.Child(name)})
 			}
 		}
 		todo = append(todo, s)

@@ -10,8 +10,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestWalk uses trees in which all znodes of a level have the same number of children.
-func TestWalk(t *testing.T) {
+// TestWalkVisitsInOrderWithFewRoundTrips uses trees in which all znodes of a level have the same number of children.
+func TestWalkVisitsInOrderWithFewRoundTrips(t *testing.T) {
 	for _, widths := range [][]int{
 		{}, {20000}, {400, 1, 50}, {2000, 1, 1, 1}, {30, 30, 30}, slices.Repeat([]int{2}, 14),
 	} {
@@ -53,7 +53,7 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-func TestBatch(t *testing.T) {
+func TestBatchReturnsAResultForEachPath(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		s, paths := r.open(t), []znode.Path{"/b", "/missing", "/a"}
 		s.make(t, "/a", "/a/1", "/b")

@@ -138,7 +138,7 @@ func (s *Session) Set(ctx context.Context, p znode.Path, data []byte, version in
 func (s *Session) ACL(ctx context.Context, p znode.Path) ([]znode.ACL, znode.Stat, error) {
 	var r proto.GetACLResponse
 	if !s.Zetcd() {
-		if err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r); !s.isZetcds(err, proto.APIError) {
+		if err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r); !s.detectZetcd(err, proto.APIError) {
 			return r.ACL, r.Stat, err
 		}
 	}
@@ -156,7 +156,7 @@ func (s *Session) SetACL(ctx context.Context, p znode.Path, acl []znode.ACL, ver
 // Sync waits until the server has seen all that was written anywhere before.
 func (s *Session) Sync(ctx context.Context, p znode.Path) error {
 	err := s.call(ctx, proto.OpSync, p, proto.SyncRequest{Path: p}, &proto.SyncResponse{})
-	if s.isZetcds(err, proto.NoNode) {
+	if s.detectZetcd(err, proto.NoNode) {
 		return nil
 	}
 	return err

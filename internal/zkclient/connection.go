@@ -18,7 +18,7 @@ type connection struct {
 	readTimeout time.Duration // the connection counts as broken if the server is silent for this long
 	frames      chan []byte   // frames for writeRequests to write
 
-	mu      sync.Mutex
+	mu      sync.Mutex // guards lastXid, pending, and the closing of closed
 	lastXid proto.Xid
 	pending map[proto.Xid]pendingCall
 	closed  chan struct{} // closed when the reader has stopped
@@ -35,11 +35,11 @@ func newConnection(socket net.Conn, readTimeout time.Duration) *connection {
 type pendingCall struct {
 	request appender     // nil if the request has no body
 	replies chan<- reply // has room for the reply
-	index   int          // among the requests that share replies
+	index   int          // its position among the requests that share the channel replies
 }
 
 type reply struct {
-	index int // that of the pendingCall
+	index int // copied from pendingCall.index
 	code  proto.Code
 	body  []byte
 	err   error
@@ -189,16 +189,16 @@ func (c *connection) failPending() {
 
 // send writes a request and waits for its reply.
 func (s *Session) send(ctx context.Context, c *connection, op proto.OpCode, request appender) (reply, error) {
-	replies, err := s.post(ctx, c, op, request)
+	replies, err := s.enqueue(ctx, c, op, request)
 	if err != nil {
 		return reply{}, err
 	}
 	return s.await(ctx, replies)
 }
 
-// post writes requests in one piece, and returns the channel for their replies. If ctx or the session ends before the
-// writer takes the requests, they are never sent.
-func (s *Session) post(
+// enqueue writes requests in one piece, and returns the channel for their replies. If ctx or the session ends before
+// the writer takes the requests, they are never sent.
+func (s *Session) enqueue(
 	ctx context.Context, c *connection, op proto.OpCode, requests ...appender,
 ) (<-chan reply, error) {
 	replies := make(chan reply, len(requests))

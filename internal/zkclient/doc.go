@@ -1,4 +1,4 @@
-// Package client is a client for any server of ZooKeeper's protocol. It supports every request of ZooKeeper
+// Package zkclient is a client for any server of ZooKeeper's protocol. It supports every request of ZooKeeper
 // 3.9, and encodes them with the records of internal/zk/proto. Programs outside this module should use package
 // quorum.
 //

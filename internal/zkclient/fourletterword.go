@@ -15,7 +15,7 @@ func (s *Session) Word(ctx context.Context, word string) (string, error) {
 		return "", err
 	}
 	if s.NoWords() {
-		return "", errNoWords
+		return "", errNoFourLetterWords
 	}
 	socket, err := s.hosts.Dial(ctx, s.Server())
 	if err != nil {

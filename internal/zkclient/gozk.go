@@ -1,5 +1,3 @@
-// Package gozk helps packages whose interface uses the types and errors of github.com/go-zookeeper/zk. It
-// translates a quorum's errors into that library's, and creates and watches znodes in its terms.
 package zkclient
 
 import (
@@ -14,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
+// This file helps packages whose interface uses the types and errors of github.com/go-zookeeper/zk. It translates a
+// quorum's errors into that library's, and creates and watches znodes in its terms.
+
 // libraryErrors maps the codes of refused requests, which have changed nothing, to the library's errors.
 var libraryErrors = map[proto.Code]error{
 	proto.BadArguments:            zk.ErrBadArguments,
@@ -27,12 +28,12 @@ var libraryErrors = map[proto.Code]error{
 	proto.AuthFailed:              zk.ErrAuthFailed,
 }
 
-// ToGoZK translates a Error into the library's equivalent. If there is none, it returns err.
+// ToGoZK translates an *Error into the library's equivalent. If there is none, it returns err.
 func ToGoZK(err error) error {
 	var refused *Error
 	if errors.As(err, &refused) {
-		if answer, ok := libraryErrors[refused.Code]; ok {
-			return answer
+		if translated, ok := libraryErrors[refused.Code]; ok {
+			return translated
 		}
 	}
 	return err
@@ -47,7 +48,7 @@ type Creator interface {
 // starts (ZKWatcher.createBaseZNodes).
 func MakeDirectories(ctx context.Context, c Creator, path string, acl []zk.ACL) error {
 	_, err := c.Create(ctx, path, []byte{}, 0, acl)
-	// From the bottom up, because creating a znode that exists needs a permission on its parent, too.
+	// Work from the bottom up, because even creating a znode that exists needs a permission on its parent.
 	if slash := strings.LastIndexByte(path, '/'); slash > 0 && errors.Is(err, zk.ErrNoNode) {
 		if err = MakeDirectories(ctx, c, path[:slash], acl); err == nil {
 			_, err = c.Create(ctx, path, []byte{}, 0, acl)
@@ -64,7 +65,7 @@ type Observation struct {
 	Data    []byte
 	Stat    *zk.Stat        // nil if the znode does not exist
 	Changed <-chan struct{} // closed when the znode changes or the session ends
-	Asked   time.Time       // the session lives for at least its timeout from this time
+	Asked   time.Time       // when the read began; the session lives for at least its timeout from then
 }
 
 // Watcher reads and watches znodes. quorum.Session implements it.
@@ -73,7 +74,7 @@ type Watcher interface {
 	Watch(ctx context.Context, path string) (data []byte, stat *zk.Stat, changed <-chan struct{}, err error)
 }
 
-// Look returns a znode as the quorum's leader has it. It syncs first, because the session's server may have
+// Look reads and watches a znode as the quorum's leader has it. It syncs first, because the session's server may have
 // lost contact with the others.
 func Look(ctx context.Context, w Watcher, path string) (Observation, error) {
 	s := Observation{Asked: time.Now()}
@@ -84,10 +85,10 @@ func Look(ctx context.Context, w Watcher, path string) (Observation, error) {
 	return s, err
 }
 
-// Looks is the minimum number of times that Keep reads the znode per session timeout.
+// Looks is the minimum number of times per session timeout that a held znode is read.
 const Looks = 6
 
-// retryDelay is how long Keep waits after a failed read.
+// retryDelay is how long to wait after a failed read of a held znode.
 const retryDelay = 100 * time.Millisecond
 
 // Keeper is a session that holds a znode. quorum.Session implements it.

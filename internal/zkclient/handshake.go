@@ -18,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/proto"
 )
 
+// This file connects a session: it searches the servers (package hosts), and sends ZooKeeper's ConnectRequest to create
+// or resume the session on one of them.
+
 // list returns the servers that the options name.
 func (o Options) list() *hosts.List {
 	switch {
@@ -38,7 +41,7 @@ func (s *Session) connect() (*connection, error) {
 	search := s.hosts.Search(hosts.Options{
 		HeadStart:   cmp.Or(s.o.HeadStart, proto.HeadStart(h.timeout)),
 		DialTimeout: cmp.Or(s.o.DialTimeout, s.o.CallTimeout),
-		Greet:       h.greet,
+		Greet:       h.run,
 		GiveUp: func(faults hosts.Faults) bool {
 			return !established && access.Final(faults) || s.o.NoReconnect && faults.Conclusive()
 		},
@@ -57,15 +60,16 @@ func (s *Session) connect() (*connection, error) {
 		_ = w.socket.Close()
 		return nil, ErrExpired
 	}
-	s.id, s.password, s.granted = w.SessionID, w.Password, time.Duration(w.Timeout)*time.Millisecond
+	s.id, s.password, s.grantedTimeout = w.SessionID, w.Password, time.Duration(w.Timeout)*time.Millisecond
 	s.server = w.server
-	return newConnection(w.socket, readTimeout(s.granted)), nil
+	return newConnection(w.socket, readTimeout(s.grantedTimeout)), nil
 }
 
 // readTimeout returns how long a server may be silent in a session with the given timeout.
 func readTimeout(session time.Duration) time.Duration { return session * 2 / 3 }
 
-// whyDisconnected returns what each server has done since the last connection, or else why that ended. s.mu is held.
+// whyDisconnected returns how each server has failed since the last connection or, if none has, why that connection
+// ended. The caller holds s.mu.
 func (s *Session) whyDisconnected() error {
 	if s.search != nil {
 		if faults := s.search.Faults(); len(faults) > 0 {
@@ -86,24 +90,24 @@ const (
 type handshake struct {
 	session *Session
 	request proto.ConnectRequest
-	timeout time.Duration // of the session
-	winner  atomic.Pointer[welcomed]
+	timeout time.Duration // the session timeout
+	winner  atomic.Pointer[connectAttempt]
 
-	turn    chan time.Duration // holds the length of the next turn, unless a server has the turn
-	waiting chan struct{}      // those who wait for the turn send here
+	turn    chan time.Duration // a token with the length of the next turn; empty while a server has the turn
+	waiting chan struct{}      // attempts that wait for the turn send here
 }
 
-// welcomed is a connection on which a server has answered.
-type welcomed struct {
+// connectAttempt is a connection to a server, with its ConnectResponse once that has arrived.
+type connectAttempt struct {
 	proto.ConnectResponse
 	server hosts.Server
 	socket net.Conn
 }
 
-// newHandshake prepares the next handshake. s.mu is held.
+// newHandshake prepares the next handshake. The caller holds s.mu.
 func (s *Session) newHandshake() *handshake {
 	h := &handshake{
-		session: s, timeout: cmp.Or(s.granted, s.o.Timeout),
+		session: s, timeout: cmp.Or(s.grantedTimeout, s.o.Timeout),
 		turn: make(chan time.Duration, 1), waiting: make(chan struct{}),
 		request: proto.ConnectRequest{
 			LastZxidSeen: s.lastZxid, Timeout: int32(s.o.Timeout.Milliseconds()), SessionID: s.id,
@@ -114,17 +118,18 @@ func (s *Session) newHandshake() *handshake {
 	return h
 }
 
-func (h *handshake) greet(ctx context.Context, server hosts.Server, socket net.Conn) error {
-	w := &welcomed{server: server, socket: socket}
+// run performs the handshake with one server. It is the callback of the hosts.Search.
+func (h *handshake) run(ctx context.Context, server hosts.Server, socket net.Conn) error {
+	w := &connectAttempt{server: server, socket: socket}
 	if h.request.SessionID == 0 {
 		return h.create(ctx, w)
 	}
 	return h.resume(ctx, w)
 }
 
-// create asks for a new session. Several servers may be asked at once, and the first to answer wins. The other answers
-// are awaited in the background, so that their sessions can be closed.
-func (h *handshake) create(ctx context.Context, w *welcomed) error {
+// create asks for a new session. Several servers may be asked at once, and the first to respond wins. The other
+// responses are awaited in the background, so that their sessions can be closed.
+func (h *handshake) create(ctx context.Context, w *connectAttempt) error {
 	answered, decided := make(chan error), make(chan struct{})
 	defer close(decided)
 	h.session.running.Go(func() {
@@ -150,8 +155,8 @@ func (h *handshake) create(ctx context.Context, w *welcomed) error {
 }
 
 // resume moves the session to a server. The servers take turns, because a second move would undo the first. A silent
-// server loses its turn only to one that waits, and the next turn is longer, in case all are slow.
-func (h *handshake) resume(ctx context.Context, w *welcomed) error {
+// server loses its turn only if another one is waiting, and the next turn is longer, in case all are slow.
+func (h *handshake) resume(ctx context.Context, w *connectAttempt) error {
 	var length time.Duration
 	for length == 0 {
 		select {
@@ -185,13 +190,13 @@ func (h *handshake) resume(ctx context.Context, w *welcomed) error {
 }
 
 // exchange sends the request and reads the answer. If that fails, it closes the socket.
-func (h *handshake) exchange(ctx context.Context, w *welcomed) error {
+func (h *handshake) exchange(ctx context.Context, w *connectAttempt) error {
 	_ = w.socket.SetDeadline(time.Now().Add(readTimeout(h.timeout))) // if this fails, the write does too
 	keep := context.AfterFunc(ctx, func() { _ = w.socket.Close() })
-	err := w.ask(h.request)
+	err := w.roundTrip(h.request)
 	kept := keep()
 	if kept && err == nil {
-		h.session.oldGreeting.Store(!w.HasReadOnly)
+		h.session.oldHandshake.Store(!w.HasReadOnly)
 		return nil
 	}
 	_ = w.socket.Close()
@@ -206,7 +211,7 @@ func (h *handshake) exchange(ctx context.Context, w *welcomed) error {
 	return fmt.Errorf("greeting the server: %w", err)
 }
 
-func (w *welcomed) ask(request proto.ConnectRequest) error {
+func (w *connectAttempt) roundTrip(request proto.ConnectRequest) error {
 	frame, mark := proto.BeginFrame(nil)
 	if _, err := w.socket.Write(proto.EndFrame(request.Append(frame), mark)); err != nil {
 		return err
@@ -221,7 +226,7 @@ func (w *welcomed) ask(request proto.ConnectRequest) error {
 }
 
 // closeSession ends a surplus session. If that fails, the session expires.
-func (w *welcomed) closeSession() {
+func (w *connectAttempt) closeSession() {
 	_ = w.socket.SetDeadline(time.Now().Add(closeTimeout))
 	_, _ = w.socket.Write(encode(maxXid, proto.OpCloseSession, nil))
 	_, _ = proto.ReadFrame(w.socket, maxReplyBytes)

@@ -43,10 +43,11 @@ func delay(by time.Duration, c net.Conn) net.Conn {
 
 var three = []string{"zk1:2181", "zk2:2181", "zk3:2181"}
 
-// TestTroubledServers creates and resumes a session. A trouble changes the n-th connection of each search.
-func TestTroubledServers(t *testing.T) {
+// TestSessionConnectsInTimeDespiteFaultyServers creates and resumes a session. Each fault alters the n-th connection of
+// each search.
+func TestSessionConnectsInTimeDespiteFaultyServers(t *testing.T) {
 	for name, row := range map[string]struct {
-		trouble          func(n int32, c net.Conn) (net.Conn, error)
+		fault            func(n int32, c net.Conn) (net.Conn, error)
 		created, resumed time.Duration
 	}{
 		"one hangs": {func(n int32, c net.Conn) (net.Conn, error) {
@@ -76,7 +77,7 @@ func TestTroubledServers(t *testing.T) {
 					if err != nil {
 						return nil, err
 					}
-					return row.trouble(dials.Add(1), c)
+					return row.fault(dials.Add(1), c)
 				})
 				began := time.Now()
 				s := r.connect(t, Options{Hosts: list, Timeout: 20 * time.Second})
@@ -99,7 +100,7 @@ func TestTroubledServers(t *testing.T) {
 	}
 }
 
-// Only a client that can go elsewhere invites a slow server to keep it waiting.
+// A client sends proto.HasChoice, which lets a slow server keep it waiting, only if it knows other servers.
 func TestClientSaysWhetherItHasAChoice(t *testing.T) {
 	for servers, want := range map[int]bool{1: false, 3: true} {
 		synctest.Test(t, func(t *testing.T) {

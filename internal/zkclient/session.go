@@ -24,23 +24,24 @@ type Session struct {
 	end     context.CancelCauseFunc
 	running sync.WaitGroup
 
-	zetcd       atomic.Bool // see Zetcd
-	oldGreeting atomic.Bool // a server has left out the readOnly byte, which ZooKeeper has sent since 3.4
+	zetcd        atomic.Bool // see Zetcd
+	oldHandshake atomic.Bool // a server has left out the readOnly byte, which ZooKeeper has sent since 3.4
 
-	mu          sync.Mutex
-	id          znode.SessionID
-	password    []byte
-	granted     time.Duration // the session timeout that the server granted
-	lastZxid    znode.Zxid    // the highest zxid seen
-	conn        *connection   // nil while there is none
-	changed     chan struct{} // closed when the session connects or disconnects
-	since       time.Time     // when it last connected or disconnected
-	lastErr     error         // why there is no connection
-	established bool          // the session has connected at least once, and all identities were accepted
-	identities  []Identity
-	watches     watches
-	server      hosts.Server  // of the last connection
-	search      *hosts.Search // nil unless the session is looking for a server
+	// mu guards the fields below. It is not held while Options.OnEvent or Options.OnConnection runs.
+	mu             sync.Mutex
+	id             znode.SessionID // 0 until a server has granted the session
+	password       []byte
+	grantedTimeout time.Duration // the session timeout that the server granted
+	lastZxid       znode.Zxid    // the highest zxid seen; it never decreases
+	conn           *connection   // nil while there is none
+	changed        chan struct{} // closed and replaced when the session connects or disconnects
+	since          time.Time     // when it last connected or disconnected
+	lastErr        error         // why there is no connection
+	established    bool          // the session has connected at least once, and all identities were accepted
+	identities     []Identity
+	watches        watches
+	server         hosts.Server  // the server of the last connection
+	search         *hosts.Search // nil unless the session is looking for a server
 }
 
 // Connect creates a session. It tries the servers until one grants a session or ctx ends.
@@ -86,7 +87,7 @@ func (s *Session) LastZxid() znode.Zxid {
 func (s *Session) Timeout() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.granted
+	return s.grantedTimeout
 }
 
 // Connected reports whether the session is connected, and since when it has been in that state. The channel is
@@ -176,8 +177,8 @@ func (s *Session) setConnection(c *connection, why error) {
 	}
 }
 
-// waitForConnection waits until the session is connected. If ctx ends first, the error says what each
-// server did.
+// waitForConnection waits until the session is connected. If ctx ends first, the error describes how each server
+// failed.
 func (s *Session) waitForConnection(ctx context.Context) (*connection, error) {
 	for {
 		s.mu.Lock()

@@ -16,18 +16,20 @@ import (
 //
 // ZooKeeper never gives those two answers, so each of them identifies zetcd.
 
-// errNoWords is why Word asks zetcd nothing.
-var errNoWords = errors.New("zetcd answers no four-letter words")
+// errNoFourLetterWords is returned by Word instead of sending a four-letter word to zetcd.
+var errNoFourLetterWords = errors.New("zetcd answers no four-letter words")
 
-// Zetcd reports whether an answer has shown that the quorum is zetcd. After a Sync of the root, that is known.
+// Zetcd reports whether a reply has shown that the quorum is zetcd. The result is reliable after a Sync of the root.
 func (s *Session) Zetcd() bool { return s.zetcd.Load() }
 
-// NoWords reports whether four-letter words should be left alone, because the quorum is zetcd or greets like it.
-func (s *Session) NoWords() bool { return s.Zetcd() || s.oldGreeting.Load() }
+// NoWords reports whether four-letter words should be avoided, because the quorum is zetcd or its ConnectResponse looks
+// like zetcd's.
+func (s *Session) NoWords() bool { return s.Zetcd() || s.oldHandshake.Load() }
 
-// isZetcds reports whether err is the answer that only zetcd gives to a request, and remembers that.
-func (s *Session) isZetcds(err error, answer proto.Code) bool {
-	if !errors.Is(err, answer) {
+// detectZetcd reports whether err is the code that only zetcd returns for a request. If so, it records that the quorum
+// is zetcd.
+func (s *Session) detectZetcd(err error, code proto.Code) bool {
+	if !errors.Is(err, code) {
 		return false
 	}
 	s.zetcd.Store(true)

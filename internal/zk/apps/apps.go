@@ -1,5 +1,6 @@
-// Package programs decodes the znodes of programs other than HBase. All its functions are pure. They return
-// empty values for data that they do not recognize, or that belongs to another program.
+// Package apps decodes the znodes of applications other than HBase, such as Kafka, Solr, Hadoop and Flink. All its
+// functions are pure. They return empty values for data that they do not recognize, or that belongs to another
+// application.
 package apps
 
 import (
@@ -62,7 +63,7 @@ type HadoopServer struct {
 // ActiveHadoopServer decodes the znode that names the active NameNode or ResourceManager.
 func ActiveHadoopServer(data []byte) HadoopServer {
 	// Both messages begin with the names of the cluster and the server. A NameNode's host and ports follow.
-	fields := fieldsOfMessage(data)
+	fields := protoFields(data)
 	s := HadoopServer{Name: fields[2]}
 	if host := fields[3]; host != "" {
 		s.RPC, s.Failover = net.JoinHostPort(host, fields[4]), net.JoinHostPort(host, fields[5])
@@ -81,8 +82,8 @@ func FlinkLeader(data []byte) string {
 // jobManager matches an address in a serialized Java object.
 var jobManager = regexp.MustCompile(`flink@([^/]+)/user/rpc/`)
 
-// fieldsOfMessage returns the strings and varints of a protobuf message, by field number.
-func fieldsOfMessage(b []byte) map[protowire.Number]string {
+// protoFields returns the strings and varints of a protobuf message, by field number.
+func protoFields(b []byte) map[protowire.Number]string {
 	fields := map[protowire.Number]string{}
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)

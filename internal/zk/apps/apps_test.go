@@ -3,7 +3,7 @@ package apps
 import "testing"
 
 // Port returns the address of the process that holds the session.
-func TestPort(t *testing.T) {
+func TestPortReturnsTheAddressOfTheSessionOwner(t *testing.T) {
 	const nameNode = "\x0a\x02ns\x12\x03nn1\x1a\x02h1\x20\xd4\x3e\x28\xd3\x3f" // h1, 8020, 8147
 	for _, c := range []struct {
 		path, data, want string

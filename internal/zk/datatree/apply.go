@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file applies transactions to a Tree, as ZooKeeper's DataTree.processTxn does. Applying a change that a fuzzy
+// snapshot already contains is harmless.
+
 // Change is one effect of a transaction.
 type Change struct {
 	record.Change
@@ -25,8 +28,8 @@ type Change struct {
 // Apply applies txn to the tree and returns the changes. A tree that is not Whole may already contain some of
 // them. Apply clears txn.Digested if the digests differ for a reason that may be harmless (see Agrees).
 func (t *Tree) Apply(txn *Txn) []Change {
-	done := slices.Grow(t.done[:0], len(txn.steps))
-	t.copies = t.copies[:0]
+	done := slices.Grow(t.changeBuf[:0], len(txn.steps))
+	t.nodeBuf = t.nodeBuf[:0]
 	if len(txn.Clients) > 0 {
 		maps.Copy(t.Clients, txn.Clients)
 	}
@@ -40,9 +43,9 @@ func (t *Tree) Apply(txn *Txn) []Change {
 		done = t.apply(done, s, txn)
 	}
 	if t.Zxid = txn.Zxid; t.scope != nil {
-		t.done = done
+		t.changeBuf = done
 	}
-	txn.Digested = txn.Digested && (txn.Digest == t.digest || t.notASCII == 0)
+	txn.Digested = txn.Digested && (txn.Digest == t.digest || t.nonASCIIPaths == 0)
 	return done
 }
 
@@ -74,7 +77,7 @@ func (t *Tree) apply(done []Change, s *step, txn *Txn) []Change {
 			c.New = t.copyOf(n)
 		case n != nil:
 			t.set(n, s, txn)
-		case !t.outside(s.Path):
+		case !t.outsideScope(s.Path):
 			return done
 		}
 	}
@@ -86,8 +89,8 @@ func (t *Tree) copyOf(n *Node) *Node {
 	if t.scope == nil {
 		return new(*n)
 	}
-	t.copies = append(t.copies, *n)
-	return &t.copies[len(t.copies)-1]
+	t.nodeBuf = append(t.nodeBuf, *n)
+	return &t.nodeBuf[len(t.nodeBuf)-1]
 }
 
 // set sets the data or the ACL of n.
@@ -111,31 +114,31 @@ func (s *step) node(txn *Txn) Node {
 }
 
 func (t *Tree) create(s *step, txn *Txn) bool {
-	up := s.Path.Parent()
-	parent := t.nodes[up]
-	if parent == nil && !t.outside(up) {
+	parentPath := s.Path.Parent()
+	parent := t.nodes[parentPath]
+	if parent == nil && !t.outsideScope(parentPath) {
 		return false
 	}
-	there := t.nodes[s.Path]
-	if there != nil {
-		there.ACL = s.ACL
+	existing := t.nodes[s.Path]
+	if existing != nil {
+		existing.ACL = s.ACL
 		delete(t.withoutACL, s.Path)
 	}
-	if parent != nil && (there == nil || s.adjust) {
+	if parent != nil && (existing == nil || s.adjust) {
 		creates := s.number
 		if creates == oneMore {
 			creates = parent.Creates + 1
 		}
 		if creates > parent.Creates { // otherwise the parent already reflects this step, or later ones
 			parent.Creates, parent.Pzxid = creates, txn.Zxid
-			t.updateDigest(up, parent)
+			t.updateDigest(parentPath, parent)
 		}
 	}
-	if there != nil {
+	if existing != nil {
 		return false
 	}
 	n := s.node(txn)
-	t.hold(s.Path, &n)
+	t.putInScope(s.Path, &n)
 	return true
 }
 
@@ -148,7 +151,7 @@ func (t *Tree) delete(done []Change, p znode.Path, txn *Txn) []Change {
 	n := t.nodes[p]
 	c := Change{Change: record.Change{Kind: record.ZnodeDeleted, Path: p}, Old: n}
 	switch {
-	case n == nil && t.outside(p):
+	case n == nil && t.outsideScope(p):
 		return append(done, c)
 	case n == nil:
 		return done

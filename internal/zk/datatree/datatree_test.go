@@ -57,15 +57,17 @@ func TestEndOfASessionWithoutItsZnodes(t *testing.T) {
 	}
 }
 
-func TestMulti(t *testing.T) {
-	create, set := part(proto.OpCreate, creates("/a", false, 1)), part(proto.OpSetData, jute.AppendInt(jute.AppendBuffer(jute.AppendString(nil, "/a"), nil), 1))
+func TestMultiAppliesAllOrNothing(t *testing.T) {
+	create, set := part(proto.OpCreate, creates("/a", false, 1)),
+		part(proto.OpSetData, jute.AppendInt(jute.AppendBuffer(jute.AppendString(nil, "/a"), nil), 1))
 	tree := New()
 	failed := append(append(jute.AppendInt(nil, 2), create...), part(proto.OpError, jute.AppendInt(nil, -101))...)
 	if changes := apply(t, tree, txn(1, 1, proto.OpMulti, failed)); len(changes) != 0 || tree.Node("/a") != nil {
 		t.Errorf("a multi that failed did %+v", changes)
 	}
 	whole := append(append(jute.AppendInt(nil, 2), create...), set...)
-	if changes := apply(t, tree, txn(1, 2, proto.OpMulti, whole)); len(changes) != 2 || tree.Node("/a").Version != 1 || tree.Node("/a").Data != nil {
+	if changes := apply(t, tree, txn(1, 2, proto.OpMulti, whole)); len(changes) != 2 ||
+		tree.Node("/a").Version != 1 || tree.Node("/a").Data != nil {
 		t.Errorf("%+v: %+v", changes, tree.Node("/a"))
 	}
 }
@@ -111,7 +113,7 @@ func TestSnapshotAheadOfItsZxid(t *testing.T) {
 	}
 }
 
-func TestDamage(t *testing.T) {
+func TestDamagedInputIsRejected(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"an unknown type": txn(1, 1, 99, nil),
 		"it is cut":       txn(1, 1, proto.OpCreate, creates("/a", false, 1))[:50],
@@ -174,7 +176,8 @@ func TestDigestOfAnotherLocale(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	f.Add(txn(1, 1, proto.OpCreate, creates("/a", false, 1)))
-	f.Add(txn(1, 1, proto.OpMulti, append(jute.AppendInt(nil, 1), part(proto.OpDelete, jute.AppendString(nil, "/a"))...)))
+	f.Add(txn(1, 1, proto.OpMulti, append(jute.AppendInt(nil, 1),
+		part(proto.OpDelete, jute.AppendString(nil, "/a"))...)))
 	f.Add(txn(1, 1, proto.OpCloseSession, jute.AppendStrings(nil, []string{"/a"})))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		decoded, err := Decode(b)

@@ -14,7 +14,7 @@ func (t *Tree) Digest() uint64 { return t.digest }
 
 // Agrees reports whether a server with this tree could have sent digest. A server whose locale is not UTF-8
 // hashes different bytes for a non-ASCII path, so any digest agrees while the tree has such a path.
-func (t *Tree) Agrees(digest uint64) bool { return digest == t.digest || t.notASCII > 0 }
+func (t *Tree) Agrees(digest uint64) bool { return digest == t.digest || t.nonASCIIPaths > 0 }
 
 // notASCII returns 1 if a path is not ASCII, and otherwise 0.
 func notASCII(p znode.Path) int {

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Extent says how much of a znode a tree holds.
+// Extent is how much of a znode a tree holds.
 type Extent int
 
 // The extents.
@@ -20,10 +20,12 @@ const (
 	Full
 )
 
-// Scope limits a tree to some of the znodes. Such a tree keeps no digest after it was read, and shares no memory with
-// transactions. Apply assumes that a change outside the scope succeeds, and its result is valid until the next call.
+// Scope limits a tree to some of the znodes. Such a tree does not update its digest after it was read, and shares no
+// memory with transactions. Its Apply assumes that a change outside the scope succeeds, and returns a result that is
+// valid only until the next call.
 type Scope interface {
-	// Holds says how much of a znode the tree holds. It may say less than before only if Tree.Trim follows.
+	// Holds returns how much of a znode the tree holds. It may return less than before only if Tree.Trim is called
+	// next.
 	Holds(p znode.Path, ephemeral bool) Extent
 	// Check is called as the tree grows. It may narrow the scope, and its error stops the reading.
 	Check(t *Tree) error
@@ -44,7 +46,7 @@ func (t *Tree) Bytes() int64 { return t.bytes }
 // IsPart reports whether the tree has a scope.
 func (t *Tree) IsPart() bool { return t.scope != nil }
 
-// Check calls that of the tree's scope, if it has one.
+// Check calls Scope.Check if the tree has a scope.
 func (t *Tree) Check() error {
 	if t.scope == nil {
 		return nil
@@ -69,7 +71,8 @@ func (t *Tree) Trim() {
 	}
 }
 
-// extent says how much the tree holds of n. Whole depends on the znodes without an ACL, wherever they are.
+// extent returns how much of n the tree holds. A znode with an unknown ACL is kept even outside the scope, because
+// Whole depends on it.
 func (t *Tree) extent(p znode.Path, n *Node) Extent {
 	if t.scope == nil {
 		return Full
@@ -81,13 +84,13 @@ func (t *Tree) extent(p znode.Path, n *Node) Extent {
 	return held
 }
 
-// outside reports whether the tree cannot tell that there is no znode at p.
-func (t *Tree) outside(p znode.Path) bool {
+// outsideScope reports whether p is outside the scope, so that the tree does not know whether the znode exists.
+func (t *Tree) outsideScope(p znode.Path) bool {
 	return t.scope != nil && t.scope.Holds(p, false) == Nothing
 }
 
-// hold adds as much of a copy of n as the scope wants.
-func (t *Tree) hold(p znode.Path, n *Node) {
+// putInScope adds a copy of n to the tree, in full, as a stub or not at all, as the scope requires.
+func (t *Tree) putInScope(p znode.Path, n *Node) {
 	extent := t.extent(p, n)
 	if extent == Nothing {
 		return

@@ -14,6 +14,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines the Tree, and reads it in the format of ZooKeeper's snapshots. write.go writes that format.
+
 // ErrDamaged means that the input is not something that ZooKeeper writes.
 var ErrDamaged = errors.New("this is not what ZooKeeper writes")
 
@@ -25,15 +27,17 @@ type Node struct {
 	Creates int32
 	Pzxid   znode.Zxid
 
-	digest uint32
-	stub   bool
+	digest uint32 // this znode's share of the tree's digest
+	stub   bool   // the data is not kept; see Stub
 }
 
 // Stat returns the Stat that clients see, given the znode's number of children.
 func (n *Node) Stat(children int) znode.Stat {
 	return znode.Stat{
-		Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime, Version: n.Version, Aversion: n.Aversion,
-		Cversion: 2*n.Creates - int32(children), EphemeralOwner: n.Owner, DataLength: int32(len(n.Data)), NumChildren: int32(children),
+		Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime, Version: n.Version,
+		Aversion: n.Aversion,
+		Cversion: 2*n.Creates - int32(children), EphemeralOwner: n.Owner, DataLength: int32(len(n.Data)),
+		NumChildren: int32(children),
 	}
 }
 
@@ -48,25 +52,25 @@ type Tree struct {
 	// KeepOld, if set, selects the znodes whose previous state Apply returns in Change.Old.
 	KeepOld func(znode.Path) bool
 
-	nodes      map[znode.Path]*Node
-	ephemerals map[znode.SessionID]map[znode.Path]bool
-	newest     znode.Zxid          // the tree may contain changes up to this zxid
-	withoutACL map[znode.Path]bool // znodes whose ACL is unknown until a transaction after Zxid sets it
-	digest     uint64
-	notASCII   int // number of non-ASCII paths, whose digest depends on the server's locale
-	bytes      int64
-	written    int64 // see Written
+	nodes         map[znode.Path]*Node
+	ephemerals    map[znode.SessionID]map[znode.Path]bool
+	newest        znode.Zxid          // the tree may contain changes up to this zxid
+	withoutACL    map[znode.Path]bool // znodes whose ACL is unknown until a transaction after Zxid sets it
+	digest        uint64
+	nonASCIIPaths int   // number of non-ASCII paths, whose digest depends on the server's locale
+	bytes         int64 // the sum of Node.Bytes over nodes
+	lastWriteTime int64 // the latest ctime or mtime that was read
 
-	scope   Scope       // nil for all znodes
-	done    []Change    // the result of Apply, with a scope
-	copies  []Node      // the znodes in done
-	lastACL []znode.ACL // shared by znodes that are added in a row, with a scope
+	scope     Scope       // nil for all znodes
+	changeBuf []Change    // the reused result of Apply; only with a scope
+	nodeBuf   []Node      // the memory of the znodes that changeBuf points to
+	lastACL   []znode.ACL // shared by consecutive znodes with equal ACLs; only with a scope
 }
 
 // New returns the tree that ZooKeeper 3.4 starts with when it has no snapshot.
 func New() *Tree { return NewPart(nil) }
 
-// NewPart is like New, for a tree with a scope.
+// NewPart is like New, but the tree holds only the znodes in scope.
 func NewPart(scope Scope) *Tree {
 	t := Empty()
 	t.scope = scope
@@ -77,7 +81,8 @@ func NewPart(scope Scope) *Tree {
 // Empty returns a tree without any znode.
 func Empty() *Tree {
 	return &Tree{
-		Sessions: map[znode.SessionID]int32{}, Clients: map[znode.SessionID]record.Client{}, nodes: map[znode.Path]*Node{},
+		Sessions: map[znode.SessionID]int32{}, Clients: map[znode.SessionID]record.Client{},
+		nodes:      map[znode.Path]*Node{},
 		ephemerals: map[znode.SessionID]map[znode.Path]bool{}, withoutACL: map[znode.Path]bool{},
 	}
 }
@@ -86,7 +91,7 @@ func Empty() *Tree {
 func (t *Tree) AddBuiltIn() {
 	for _, b := range record.BuiltIn() {
 		if t.nodes[b.Path] == nil && b.Path != znode.Config {
-			t.hold(b.Path, &Node{Node: b.Node})
+			t.putInScope(b.Path, &Node{Node: b.Node})
 		}
 	}
 }
@@ -140,9 +145,9 @@ func (t *Tree) Whole() bool { return t.Zxid >= t.newest && len(t.withoutACL) == 
 // Newest returns the last transaction whose changes the tree is known to contain, at least in part.
 func (t *Tree) Newest() znode.Zxid { return t.newest }
 
-// Written returns the latest time, in milliseconds since the Unix epoch, of the znodes that were read into the tree
-// or left out of it.
-func (t *Tree) Written() int64 { return t.written }
+// Written returns the latest ctime or mtime, in milliseconds since the Unix epoch, of all znodes that were read,
+// including those outside the scope.
+func (t *Tree) Written() int64 { return t.lastWriteTime }
 
 // MarkAhead records that the tree may contain changes up to zxid, even if no znode shows it.
 func (t *Tree) MarkAhead(zxid znode.Zxid) { t.newest = max(t.newest, zxid) }
@@ -171,17 +176,17 @@ func ReadPart(in *jute.Reader, scope Scope) (*Tree, error) {
 		if n.ACL, known = lists[acl]; !known { // the ACL was set after the lists were written
 			n.ACL, t.withoutACL[p] = closedACL, true
 		}
-		if path != "" && t.nodes[p.Parent()] == nil && !t.outside(p.Parent()) {
+		if path != "" && t.nodes[p.Parent()] == nil && !t.outsideScope(p.Parent()) {
 			in.Fail(fmt.Errorf("%w: %q comes before its parent", ErrDamaged, path))
 		}
 		if in.Err() != nil {
 			break
 		}
-		t.hold(p, &n)
-		t.newest, t.written = max(t.newest, n.Czxid, n.Mzxid, n.Pzxid), max(t.written, n.Ctime, n.Mtime)
+		t.putInScope(p, &n)
+		t.newest, t.lastWriteTime = max(t.newest, n.Czxid, n.Mzxid, n.Pzxid), max(t.lastWriteTime, n.Ctime, n.Mtime)
 		if scope != nil {
 			t.digest += uint64(digestOf(p, &n))
-			t.notASCII += notASCII(p)
+			t.nonASCIIPaths += notASCII(p)
 			in.Fail(t.Check())
 		}
 	}
@@ -201,7 +206,9 @@ func readACLs(in *jute.Reader) map[int64][]znode.ACL {
 		id := in.Long()
 		acl := []znode.ACL{}
 		for m := in.Int(); m > 0 && in.Err() == nil; m-- {
-			acl = append(acl, znode.ACL{Perms: znode.Perms(in.Int()), ID: znode.ID{Scheme: in.String(), ID: in.String()}})
+			acl = append(acl, znode.ACL{
+				Perms: znode.Perms(in.Int()), ID: znode.ID{Scheme: in.String(), ID: in.String()},
+			})
 		}
 		lists[id] = acl
 	}
@@ -229,7 +236,7 @@ func (t *Tree) put(p znode.Path, n *Node) {
 	t.nodes[p] = n
 	t.bytes += n.Bytes(p)
 	if t.scope == nil {
-		t.notASCII += notASCII(p)
+		t.nonASCIIPaths += notASCII(p)
 	}
 	t.updateDigest(p, n)
 	if n.Owner.Kind() != znode.Ephemeral {
@@ -247,7 +254,7 @@ func (t *Tree) remove(p znode.Path, n *Node) {
 	delete(t.withoutACL, p)
 	t.bytes -= n.Bytes(p)
 	if t.scope == nil {
-		t.notASCII -= notASCII(p)
+		t.nonASCIIPaths -= notASCII(p)
 	}
 	t.digest -= uint64(n.digest)
 	if id := n.Owner.Session(); n.Owner.Kind() == znode.Ephemeral {

@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file decodes and encodes ZooKeeper's transactions, including the list of clients that only hquorum appends to
+// them.
+
 // Txn is a transaction, as ZooKeeper logs it and as its leader sends it.
 type Txn struct {
 	Session znode.SessionID
@@ -216,7 +219,8 @@ func (t *Txn) multi(c *jute.Cursor) {
 // the kinds of change that only hquorum has.
 func (t *Txn) Add(c record.Change, number int32) {
 	switch c.Kind {
-	case record.ZnodeCreated, record.ZnodeDeleted, record.DataSet, record.ACLSet, record.SessionSet, record.SessionEnded:
+	case record.ZnodeCreated, record.ZnodeDeleted, record.DataSet, record.ACLSet, record.SessionSet,
+		record.SessionEnded:
 		t.add(step{Change: c, number: number})
 	default:
 	}
@@ -321,9 +325,9 @@ func appendClients(dst []byte, clients map[znode.SessionID]record.Client) []byte
 }
 
 func decodeClients(c *jute.Cursor) map[znode.SessionID]record.Client {
-	const least = 16
+	const minEntryBytes = 16
 	clients := map[znode.SessionID]record.Client{}
-	for range max(c.VectorLen(least), 0) {
+	for range max(c.VectorLen(minEntryBytes), 0) {
 		id := znode.SessionID(c.Long())
 		clients[id] = record.Client{Address: c.String(), User: c.String()}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestEncode(t *testing.T) {
+func TestEncodedTxnDecodesToTheSame(t *testing.T) {
 	ttl, _ := znode.TTLOwner(5000)
 	closed := []znode.ACL{{Perms: 1, ID: znode.ID{Scheme: "digest", ID: "joe:x"}}}
 	password := proto.Password(7)
@@ -25,9 +25,10 @@ func TestEncode(t *testing.T) {
 		proto.OpDelete:          {{Kind: record.ZnodeDeleted, Path: "/a"}},
 		proto.OpSetData:         {set},
 		proto.OpSetACL:          {{Kind: record.ACLSet, Path: "/a", ACL: closed}},
-		proto.OpCreateSession:   {{Kind: record.SessionSet, ID: 7, Session: &record.Session{Timeout: 30_000, Password: password}}},
-		proto.OpCloseSession:    {{Kind: record.ZnodeDeleted, Path: "/a"}, {Kind: record.SessionEnded, ID: 7}},
-		proto.OpMulti:           {create("/b", 0), set, {Kind: record.ZnodeDeleted, Path: "/c"}},
+		proto.OpCreateSession: {{Kind: record.SessionSet, ID: 7,
+			Session: &record.Session{Timeout: 30_000, Password: password}}},
+		proto.OpCloseSession: {{Kind: record.ZnodeDeleted, Path: "/a"}, {Kind: record.SessionEnded, ID: 7}},
+		proto.OpMulti:        {create("/b", 0), set, {Kind: record.ZnodeDeleted, Path: "/c"}},
 	} {
 		want := &Txn{Session: 7, Request: 1, Zxid: 9, Time: 1000}
 		if op != proto.OpCloseSession {

@@ -12,16 +12,17 @@ import (
 	"time"
 )
 
-// choiceKey is the key of a context's choice for a host:port.
+// choiceKey is a host:port, used as the context key for the choice of its address.
 type choiceKey string
 
-// A choice selects the address of a host to which Dial connects.
-type choice func(ctx context.Context, host string) (ip string, err error)
+// A addressChoice selects the address of a host to which Dial connects.
+type addressChoice func(ctx context.Context, host string) (ip string, err error)
 
-func withChoice(ctx context.Context, name string, c choice) context.Context {
+func withChoice(ctx context.Context, name string, c addressChoice) context.Context {
 	return context.WithValue(ctx, choiceKey(withPort(name)), c)
 }
 
+// pin returns a context in which Dial connects to the address of s.
 func pin(ctx context.Context, s Server) context.Context {
 	return withChoice(ctx, s.Name, func(_ context.Context, host string) (string, error) {
 		return cmp.Or(s.IP, host), nil
@@ -34,7 +35,7 @@ func Dial(ctx context.Context, network, name string) (net.Conn, error) {
 	if _, err := netip.ParseAddr(host); err == nil || host == "" || network != "tcp" {
 		return new(net.Dialer).DialContext(ctx, network, name)
 	}
-	choose, selected := ctx.Value(choiceKey(name)).(choice)
+	choose, selected := ctx.Value(choiceKey(name)).(addressChoice)
 	if !selected {
 		return dialAny(ctx, name)
 	}
@@ -93,7 +94,8 @@ func Each[T any](ctx context.Context, name string, ask func(context.Context) T) 
 	return append([]T{first}, others...)
 }
 
-// Any is like Each, but returns nil as soon as one call does. Otherwise it returns the different errors, in one line.
+// Any is like Each, but returns nil as soon as one call does. Otherwise it returns the distinct errors, joined in one
+// line.
 func Any(ctx context.Context, name string, ask func(context.Context) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

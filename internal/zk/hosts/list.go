@@ -51,14 +51,14 @@ type List struct {
 	dial   DialFunc
 	lookUp func(ctx context.Context, host string) ([]string, error)
 
-	mu    sync.Mutex
-	known map[string][]string // the addresses of each host, as of its last look-up
-	last  Server              // the result of the last Search
+	mu     sync.Mutex
+	cached map[string][]string // the addresses of each host, as of its last look-up
+	last   Server              // the result of the last Search
 }
 
 // New returns a List of at least one name.
 func New(names []string, dial DialFunc) *List {
-	return &List{names: names, dial: dial, lookUp: lookUp, known: map[string][]string{}}
+	return &List{names: names, dial: dial, lookUp: lookUp, cached: map[string][]string{}}
 }
 
 // Len returns the number of names.
@@ -69,29 +69,30 @@ func (l *List) Dial(ctx context.Context, s Server) (net.Conn, error) {
 	return l.dial(pin(ctx, s), "tcp", s.Name)
 }
 
-// refresh looks a host up, and remembers the answer. Only a name server's denial removes the known addresses.
+// refresh looks a host up, and caches the addresses. A failure keeps the cached ones, unless a name server reports that
+// the host does not exist.
 func (l *List) refresh(ctx context.Context, host string) ([]string, error) {
 	ips, err := l.lookUp(ctx, host)
 	var denial *net.DNSError
 	if err == nil || errors.As(err, &denial) && denial.IsNotFound {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.known[host] = ips
+		l.cached[host] = ips
 	}
 	return ips, err
 }
 
-// forget makes the next Search wait for the name servers, however slow they are.
+// forget clears the cached addresses, so that the next Search waits for the name servers, however slow they are.
 func (l *List) forget() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	clear(l.known)
+	clear(l.cached)
 }
 
 func (l *List) addresses(host string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.known[host]
+	return l.cached[host]
 }
 
 // lookUp returns the addresses of a host in a random order. Like Java, it puts IPv4 first.

@@ -15,6 +15,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/dialer"
 )
 
+// This file implements a Search, and the Faults with which it reports how each server has failed.
+
 const (
 	// MinPause and MaxPause bound the growing delay between two attempts at one server.
 	MinPause, MaxPause = 100 * time.Millisecond, 750 * time.Millisecond
@@ -28,8 +30,8 @@ type Options struct {
 	HeadStart time.Duration
 	// DialTimeout is how long a server may take to accept a connection. 0 means no limit.
 	DialTimeout time.Duration
-	// Greet takes over a connection, and returns nil if the server accepts the client. Calls may overlap. Their
-	// context ends with the search.
+	// Greet takes over a connection, performs the protocol's handshake, and returns nil if the server accepts the
+	// client. Calls may overlap. Their context ends with the search.
 	Greet func(context.Context, Server, net.Conn) error
 	// GiveUp reports whether to end the search. It is called only after each server has had its head start.
 	GiveUp func(Faults) bool
@@ -37,13 +39,13 @@ type Options struct {
 
 // Search looks for a server that accepts the client.
 type Search struct {
-	list    *List
-	o       Options
-	left    Server        // is tried last
-	changed chan struct{} // holds a token after a candidate has changed
-	running sync.WaitGroup
+	list     *List
+	o        Options
+	previous Server        // the server that the client has just left, which is tried last
+	changed  chan struct{} // holds a token after a candidate has changed
+	running  sync.WaitGroup
 
-	mu         sync.Mutex
+	mu         sync.Mutex // guards the fields below, and changes to the candidates
 	candidates []*candidate
 	latest     *candidate // the one whose attempt began last
 	found      bool
@@ -52,17 +54,17 @@ type Search struct {
 // candidate is a server with the state of its attempts.
 type candidate struct {
 	Fault
-	busy  bool
-	began time.Time // of the last attempt
-	pause time.Duration
+	busy  bool          // an attempt is running; there is at most one at a time
+	began time.Time     // when the last attempt began
+	pause time.Duration // the least time from began to the next attempt
 }
 
 // Search prepares a search.
 func (l *List) Search(o Options) *Search {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := &Search{list: l, o: o, left: l.last, changed: make(chan struct{}, 1)}
-	for _, name := range endingWith(shuffled(l.names), s.left.Name) {
+	s := &Search{list: l, o: o, previous: l.last, changed: make(chan struct{}, 1)}
+	for _, name := range endingWith(shuffled(l.names), s.previous.Name) {
 		s.add(Server{Name: name})
 	}
 	return s
@@ -72,8 +74,8 @@ func (s *Search) add(server Server) {
 	s.candidates = append(s.candidates, &candidate{Fault: Fault{Server: server}})
 }
 
-// Run tries the servers repeatedly, until one accepts, ctx ends, or Options.GiveUp says so. It reports whether one has
-// accepted. Call it only once.
+// Run tries the servers repeatedly, until one accepts, ctx ends, or Options.GiveUp returns true. It reports whether one
+// has accepted. Call it only once.
 func (s *Search) Run(ctx context.Context) bool {
 	s.announce(ctx)
 	ctx, stop := context.WithCancel(ctx)
@@ -96,7 +98,7 @@ func (s *Search) Run(ctx context.Context) bool {
 	return s.found
 }
 
-// advance begins the next attempt if that is due. The channel says when to call it again, at the latest.
+// advance begins the next attempt if one is due. The channel fires when advance must be called again, at the latest.
 func (s *Search) advance(ctx context.Context) (again <-chan time.Time, over bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +125,7 @@ func (s *Search) advance(ctx context.Context) (again <-chan time.Time, over bool
 	return time.After(s.o.HeadStart), false
 }
 
-// try dials and greets a server.
+// try dials a server and performs the handshake.
 func (s *Search) try(ctx context.Context, c *candidate) error {
 	dialing := withChoice(ctx, c.Server.Name, func(dialing context.Context, host string) (string, error) {
 		ips, err := s.resolve(ctx, dialing, host)
@@ -148,14 +150,16 @@ func (s *Search) try(ctx context.Context, c *candidate) error {
 
 type credentialsKey struct{}
 
-// AwaitsCredentials tells the search that has called a DialFunc with ctx that any further delay is not the server's.
+// AwaitsCredentials is for a DialFunc that is waiting for a KDC. It notifies the search that passed it ctx, so that the
+// delay is not blamed on the server.
 func AwaitsCredentials(ctx context.Context) {
 	if note, searching := ctx.Value(credentialsKey{}).(func()); searching {
 		note()
 	}
 }
 
-// finish records the result of an attempt. The end of the search is not the server's fault.
+// finish records the result of an attempt. An error that the end of the search has caused is not recorded as the
+// server's fault.
 func (s *Search) finish(ctx context.Context, c *candidate, err error) {
 	if err == nil {
 		s.list.mu.Lock()
@@ -194,7 +198,7 @@ func (s *Search) resolve(search, dialing context.Context, host string) ([]string
 // assign gives c one of its name's addresses, and adds a candidate for each address that has none. s.mu is held.
 func (s *Search) assign(c *candidate, ips []string) {
 	name := c.Server.Name
-	for _, ip := range endingWith(ips, s.left.IP) {
+	for _, ip := range endingWith(ips, s.previous.IP) {
 		switch {
 		case slices.ContainsFunc(s.candidates, func(other *candidate) bool { return other.Server == Server{name, ip} }):
 		case slices.Contains(ips, c.Server.IP):
@@ -219,7 +223,7 @@ func (s *Search) update(change func()) {
 	}
 }
 
-// Faults returns what the servers have done so far, sorted by server.
+// Faults returns how each server has failed so far, sorted by server.
 func (s *Search) Faults() Faults {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -238,8 +242,8 @@ func (s *Search) faults() (all Faults) {
 
 type observerKey struct{}
 
-// Observe lets a caller that runs out of time say why. pending returns the Faults of the first Search that runs with
-// the returned context, or nil if that has found a server.
+// Observe lets a caller that times out report the reason. pending returns the Faults of the first Search that runs with
+// the returned context, or nil if that Search has found a server.
 func Observe(ctx context.Context) (_ context.Context, pending func() Faults) {
 	first := new(atomic.Pointer[Search])
 	return context.WithValue(ctx, observerKey{}, first), func() Faults {
@@ -263,11 +267,12 @@ func (s *Search) announce(ctx context.Context) {
 	}
 }
 
-// What a server did.
+// The ways in which a server can fail.
 var (
-	// ErrSilent means that a server has not answered the greeting so far.
+	// ErrSilent means that a server has not responded to the handshake so far.
 	ErrSilent = errors.New("it accepts connections, but opens no session")
-	// ErrHungUp means that a server has closed the connection instead. That often passes, as in an election.
+	// ErrHungUp means that a server has closed the connection instead of responding. That is often temporary, as in an
+	// election.
 	ErrHungUp = errors.New("it closes the connection, and opens no session")
 	// ErrLost means that an established connection has ended.
 	ErrLost = errors.New("the connection to the quorum was lost")
@@ -276,7 +281,7 @@ var (
 	errCredentials = errors.New("it accepts connections, but the client is still waiting for its KDC")
 )
 
-// Fault is what a server did in its last attempt.
+// Fault is the error of the last attempt to connect to a server.
 type Fault struct {
 	Server Server
 	Err    error
@@ -307,7 +312,7 @@ func (all Faults) Unwrap() (errs []error) {
 	return errs
 }
 
-// Conclusive reports whether no server is likely to accept the client in a moment.
+// Conclusive reports whether all failures look permanent, so that no server is likely to accept the client soon.
 func (all Faults) Conclusive() bool {
 	return !errors.Is(all, ErrSilent) && !errors.Is(all, ErrHungUp) && !errors.Is(all, errDialing) &&
 		!errors.Is(all, errCredentials)

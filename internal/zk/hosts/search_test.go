@@ -21,7 +21,7 @@ type network struct {
 
 func newNetwork(ips ...string) *network {
 	n := &network{List: New([]string{"zk:2181"}, func(ctx context.Context, _, name string) (net.Conn, error) {
-		ip, err := ctx.Value(choiceKey(name)).(choice)(ctx, "zk")
+		ip, err := ctx.Value(choiceKey(name)).(addressChoice)(ctx, "zk")
 		switch {
 		case strings.HasPrefix(ip, "dead"):
 			<-ctx.Done()
@@ -42,7 +42,7 @@ func newNetwork(ips ...string) *network {
 	return n
 }
 
-func greet(ctx context.Context, s Server, _ net.Conn) error {
+func fakeHandshake(ctx context.Context, s Server, _ net.Conn) error {
 	if strings.HasPrefix(s.IP, "hung") {
 		<-ctx.Done()
 	}
@@ -54,7 +54,8 @@ func (n *network) finds(t *testing.T, want string, after time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	search, began := n.Search(Options{HeadStart: time.Second, Greet: greet, GiveUp: Faults.Conclusive}), time.Now()
+	search := n.Search(Options{HeadStart: time.Second, Greet: fakeHandshake, GiveUp: Faults.Conclusive})
+	began := time.Now()
 	found := search.Run(ctx)
 	got := n.last.IP
 	if !found {
@@ -105,7 +106,7 @@ func TestUselessAddressesAreForgotten(t *testing.T) {
 	})
 }
 
-func TestParse(t *testing.T) {
+func TestParseSplitsListsAndAddsTheDefaultPort(t *testing.T) {
 	got := Parse([]string{"zk1:2181, zk2 ,", "", "::1,[::2], [::3]:1"})
 	if want := []string{"zk1:2181", "zk2:2181", "[::1]:2181", "[::2]:2181", "[::3]:1"}; !slices.Equal(got, want) {
 		t.Errorf("Parse() = %q; want %q", got, want)

@@ -16,13 +16,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Archive gives access to the past in the snapshots and logs of a ZooKeeper server, which may be running. It
+// Archive reads past trees and transactions from the snapshots and logs of a ZooKeeper server, which may be running. It
 // knows only the files that existed when it was opened.
 type Archive struct {
-	o         Options
-	snapshots []file
-	logs      []file
-	alone     bool // the caller has declared that there are no other logs
+	o           Options
+	snapshots   []file
+	logs        []file
+	noOtherLogs bool // the caller has declared that there are no other logs
 }
 
 // Open lists the files in a ZooKeeper data directory. dir may also be a single snapshot file.
@@ -130,7 +130,7 @@ func (a *Archive) Oldest() znode.Zxid {
 // The logs are not sorted by time, because a clock may have been set back.
 func (a *Archive) LogAt(by time.Time) (znode.Zxid, error) {
 	for i, f := range slices.Backward(a.logs) {
-		begun, err := firstOf(a.logs[i:])
+		begun, err := firstTxn(a.logs[i:])
 		if err != nil {
 			return 0, err
 		}
@@ -153,9 +153,9 @@ func (a *Archive) SnapshotAt(by time.Time) (znode.Zxid, error) {
 	return 0, err
 }
 
-// firstOf returns the first transaction of the first log that has one, or nil. It skips empty and damaged logs,
+// firstTxn returns the first transaction of the first log that has one, or nil. It skips empty and damaged logs,
 // which a power failure can leave. The damage is reported when their transactions are read.
-func firstOf(logs []file) (first *datatree.Txn, err error) {
+func firstTxn(logs []file) (first *datatree.Txn, err error) {
 	for _, f := range logs {
 		err := readLog(f, func(txn *datatree.Txn, _ znode.Zxid) error { first = txn; return errStop })
 		if first != nil {
@@ -168,14 +168,15 @@ func firstOf(logs []file) (first *datatree.Txn, err error) {
 	return nil, nil
 }
 
-// Within returns the first zxid of the newest log such that the logs from there to the one with last hold more than
-// size bytes. It returns first if that log does not begin after first, or is the oldest one.
+// Within limits a replay from first to last to about size bytes of logs. It goes back from the log that contains last,
+// and returns the first zxid of the log at which the total exceeds size. It returns first if that log does not begin
+// after first, or is the oldest one.
 func (a *Archive) Within(first, last znode.Zxid, size int64) znode.Zxid {
 	for i, f := range slices.Backward(a.logs) {
 		if f.zxid <= first || i == 0 {
 			break
 		}
-		if f.zxid <= last && f.moment.IsZero() {
+		if f.zxid <= last && f.snapshotTime.IsZero() {
 			size -= dataSize(f.path)
 		}
 		if size < 0 {
@@ -238,9 +239,10 @@ func logFrom(logs []file, zxid znode.Zxid) int {
 	return sort.Search(len(logs), func(i int) bool { return logs[i].zxid >= zxid })
 }
 
-// timeOf returns from when on a snapshot and its logs show the tree. Copying the files does not change that time.
-func timeOf(logs []file, snapshot file) time.Time {
-	if first, _ := firstOf(logs[logFrom(logs, snapshot.zxid):]); first != nil {
+// startTime returns the earliest time that a snapshot and its logs cover. It prefers the time of the first transaction,
+// which does not change when the files are copied.
+func startTime(logs []file, snapshot file) time.Time {
+	if first, _ := firstTxn(logs[logFrom(logs, snapshot.zxid):]); first != nil {
 		return time.UnixMilli(first.Time)
 	}
 	return modTime(snapshot.path)
@@ -249,5 +251,5 @@ func timeOf(logs []file, snapshot file) time.Time {
 // logsFromStart reports whether the logs go back to the first transaction. ZooKeeper 3.4 starts without a snapshot.
 func (a *Archive) logsFromStart() bool {
 	const ofEnsemble = 1<<32 + 1
-	return len(a.logs) > 0 && a.logs[0].moment.IsZero() && (a.logs[0].zxid == 1 || a.logs[0].zxid == ofEnsemble)
+	return len(a.logs) > 0 && a.logs[0].snapshotTime.IsZero() && (a.logs[0].zxid == 1 || a.logs[0].zxid == ofEnsemble)
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestArchive(t *testing.T) {
-	dir := stored(t, 9)
-	keep(t, dir, 5, 12)
-	keep(t, dir, 13, 14)
+func TestArchiveFindsLogsByTimeAndSize(t *testing.T) {
+	dir := snapshotDir(t, 9)
+	writeLog(t, dir, 5, 12)
+	writeLog(t, dir, 13, 14)
 	a, err := Open(dir, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -51,8 +51,8 @@ func TestArchive(t *testing.T) {
 
 // ZooKeeper 3.4 starts without a snapshot.
 func TestArchiveFromTheBeginning(t *testing.T) {
-	dir := stored(t, 9)
-	keep(t, dir, 1, 12)
+	dir := snapshotDir(t, 9)
+	writeLog(t, dir, 1, 12)
 	a, err := Open(dir, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestArchiveFromTheBeginning(t *testing.T) {
 
 // A log that a full disk has truncated continues after its last complete transaction.
 func TestLogGoesOn(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	// size is how much of the log survives.
 	for i, size := range []int64{0, logHeaderBytes - 5, logHeaderBytes, logHeaderBytes + entryFramingBytes + 3} {
 		first := znode.Zxid(10 * (i + 1))
@@ -99,8 +99,8 @@ func TestLogGoesOn(t *testing.T) {
 
 // Open lists the files without reading a log.
 func TestOpenIsQuick(t *testing.T) {
-	dir := stored(t, 9)
-	keep(t, dir, 9, 5000)
+	dir := snapshotDir(t, 9)
+	writeLog(t, dir, 9, 5000)
 	allocated := testing.AllocsPerRun(1, func() {
 		if _, err := Open(dir, Options{}); err != nil {
 			t.Error(err)
@@ -114,7 +114,7 @@ func TestOpenIsQuick(t *testing.T) {
 // A damaged log does not prevent the history from being written.
 func TestLogGoesOnAfterDamage(t *testing.T) {
 	for _, start := range [][]byte{make([]byte, 100), []byte("this is not the head of a log")} {
-		dir := stored(t, 9)
+		dir := snapshotDir(t, 9)
 		write(t, filepath.Join(dir, versionDir, "log.a"), append(start, entry(10)...))
 		log, err := NewLog(dir, 0, 10)
 		if err == nil {
@@ -132,7 +132,7 @@ func TestLogGoesOnAfterDamage(t *testing.T) {
 
 // A session's address is known even if no log has the session's start any more.
 func TestClientsOfASnapshot(t *testing.T) {
-	dir := stored(t, 3)
+	dir := snapshotDir(t, 3)
 	if !OnlySnapshot(dir) {
 		t.Errorf("%s has only a snapshot, but OnlySnapshot denies it", dir)
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file writes the logs and snapshots of hquorum's history, in ZooKeeper's format, for Archive to read.
+
 // Log writes transactions for Archive to read. It is not safe for concurrent use. It does not sync, so a crash
 // of the machine may lose what it wrote.
 type Log struct {

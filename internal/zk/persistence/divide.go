@@ -16,8 +16,8 @@ import (
 // dividingDir holds the new files of a Division until they are complete.
 const dividingDir = "dividing"
 
-// Division adds snapshots between two that are far apart, and divides the logs to match. A reader then replays only
-// what it needs, and Purge can delete the older parts.
+// Division adds snapshots between two that are far apart, and splits the logs to match. A reader then replays only what
+// it needs, and Purge can delete the older parts.
 type Division struct {
 	Dir string
 	// Every is the wanted time between two snapshots. None is added for the time before Since.
@@ -27,8 +27,8 @@ type Division struct {
 	Proceed func() error
 }
 
-// Run divides the logs before the newest snapshot, which nobody may write meanwhile. It leaves damaged ones as they
-// are. The files can be read at any moment, also after a crash.
+// Run splits the logs that precede the newest snapshot. Nothing else may write to them meanwhile. It leaves damaged
+// logs as they are. The files stay readable at every moment, even after a crash.
 func (d Division) Run() error {
 	a := &Archive{}
 	if err := cmp.Or(os.RemoveAll(filepath.Join(d.Dir, dividingDir)), a.listDir(d.Dir)); err != nil {
@@ -37,8 +37,8 @@ func (d Division) Run() error {
 	for i := 1; i < len(a.snapshots); i++ {
 		snapshot, next := a.snapshots[i-1], a.snapshots[i]
 		logs := a.logs[logFrom(a.logs, snapshot.zxid):logFrom(a.logs, next.zxid)]
-		began := timeOf(a.logs, snapshot)
-		if len(logs) == 0 || timeOf(a.logs, next).Sub(began) <= 2*d.Every {
+		began := startTime(a.logs, snapshot)
+		if len(logs) == 0 || startTime(a.logs, next).Sub(began) <= 2*d.Every {
 			continue
 		}
 		tree, err := readSnapshot(snapshot)
@@ -58,19 +58,19 @@ type divider struct {
 	Division
 	tree  *datatree.Tree
 	began time.Time  // the time of the last snapshot
-	end   znode.Zxid // that of the snapshot after the logs
+	end   znode.Zxid // the zxid of the snapshot after the logs
 
-	out     *Log
-	changed *datatree.Txn // the last transaction since the last snapshot
-	alive   *datatree.Txn // the last of the empty entries after it, which only say that time has passed
-	divided bool
-	entry   []byte
+	out            *Log
+	lastChange     *datatree.Txn // the last transaction since the last snapshot
+	lastEmptyEntry *datatree.Txn // the last empty entry after lastChange; such entries only record the time
+	divided        bool
+	entry          []byte
 }
 
-func (d *divider) work() string { return filepath.Join(d.Dir, dividingDir) }
+func (d *divider) workDir() string { return filepath.Join(d.Dir, dividingDir) }
 
 func (d *divider) divide(logs []file) (err error) {
-	defer func() { err = errors.Join(err, d.closeLog(), os.RemoveAll(d.work())) }()
+	defer func() { err = errors.Join(err, d.closeLog(), os.RemoveAll(d.workDir())) }()
 	for _, f := range logs {
 		first := true
 		err := readLog(f, func(txn *datatree.Txn, before znode.Zxid) error {
@@ -98,7 +98,7 @@ func (d *divider) copy(txn *datatree.Txn, before znode.Zxid, f file, first bool)
 		return &Gap{Last: last, Next: txn}
 	}
 	// A log must not have just the transaction of the next snapshot: releases up to 1.6.0 would skip it.
-	if d.changed != nil && d.tree.Whole() && last+1 < d.end && at.After(d.Since) && at.Sub(d.began) > d.Every {
+	if d.lastChange != nil && d.tree.Whole() && last+1 < d.end && at.After(d.Since) && at.Sub(d.began) > d.Every {
 		if err := d.addSnapshot(); err != nil {
 			return err
 		}
@@ -110,21 +110,22 @@ func (d *divider) copy(txn *datatree.Txn, before znode.Zxid, f file, first bool)
 	}
 	switch {
 	case txn.Zxid > last:
-		d.changed, d.alive = txn, nil
+		d.lastChange, d.lastEmptyEntry = txn, nil
 		d.tree.Apply(txn)
 	case !first:
-		d.alive = txn
+		d.lastEmptyEntry = txn
 		return nil
 	}
 	return d.write(txn)
 }
 
-// addSnapshot writes the tree, and begins its log with the last transaction, which dates it.
+// addSnapshot writes the tree as a snapshot, and starts a log for it. That log begins with the last transaction, which
+// gives the snapshot its time.
 func (d *divider) addSnapshot() error {
-	zxid, lead := d.tree.Zxid, d.changed
-	d.began, d.changed, d.alive, d.divided = time.UnixMilli(lead.Time), nil, nil, true
+	zxid, lead := d.tree.Zxid, d.lastChange
+	d.began, d.lastChange, d.lastEmptyEntry, d.divided = time.UnixMilli(lead.Time), nil, nil, true
 	lead.Clients = d.tree.Clients
-	err := Keep(d.work(), zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, d.tree.Write(out) })
+	err := Keep(d.workDir(), zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, d.tree.Write(out) })
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (d *divider) openLog(before, first znode.Zxid) (err error) {
 	if err := d.closeLog(); err != nil {
 		return err
 	}
-	d.out, err = NewLog(d.work(), before, first)
+	d.out, err = NewLog(d.workDir(), before, first)
 	return err
 }
 
@@ -151,19 +152,19 @@ func (d *divider) closeLog() (err error) {
 	if d.out == nil {
 		return nil
 	}
-	if d.alive != nil {
-		err = d.write(d.alive)
+	if d.lastEmptyEntry != nil {
+		err = d.write(d.lastEmptyEntry)
 	}
 	err = errors.Join(err, d.out.Flush(), d.out.out.Sync(), d.out.Close())
-	d.out, d.alive = nil, nil
+	d.out, d.lastEmptyEntry = nil, nil
 	return err
 }
 
-// install moves the new files into place. The logs go newest first, so that one is replaced only when the rest of it
-// is there.
+// install moves the new files into place. It moves the logs newest first, so that an old log is replaced by its first
+// part only when the later parts are there.
 func (d *divider) install() error {
 	made := &Archive{}
-	if err := made.listDir(d.work()); err != nil {
+	if err := made.listDir(d.workDir()); err != nil {
 		return err
 	}
 	for _, f := range slices.Backward(slices.Concat(made.snapshots, made.logs)) {

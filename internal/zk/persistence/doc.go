@@ -1,4 +1,4 @@
-// Package datadir reads and writes ZooKeeper's data directory: snapshots, and logs of the transactions that
+// Package persistence reads and writes ZooKeeper's data directory: snapshots, and logs of the transactions that
 // follow them.
 //
 // It promises that

@@ -28,9 +28,9 @@ const (
 type file struct {
 	path string
 	zxid znode.Zxid
-	// moment is set if a snapshot serves as a log, and is the time when it was written. Such a log has a single
+	// snapshotTime is set if a snapshot serves as a log, and is the time when it was written. Such a log has a single
 	// transaction, which changes nothing.
-	moment time.Time
+	snapshotTime time.Time
 }
 
 // ErrNoData means that a directory holds no ZooKeeper data.
@@ -52,7 +52,7 @@ func openFiles(dir string, o Options) (*Archive, error) {
 		return nil, err
 	case len(a.logs) == 0 && len(a.snapshots) == 0:
 		return nil, fmt.Errorf("%w in %s: neither snapshots nor logs", ErrNoData, dir)
-	case len(a.logs) == 0 && !a.alone && o.Missing == nil:
+	case len(a.logs) == 0 && !a.noOtherLogs && o.Missing == nil:
 		return nil, fmt.Errorf("%w in %s", ErrNoLogs, cmp.Or(o.Logs, dir))
 	}
 	return a, nil
@@ -72,7 +72,7 @@ func (a *Archive) listDir(dir string) error {
 		if logDir, err = filesDir(a.o.Logs); err != nil {
 			return err
 		}
-		a.alone = sameFile(where, logDir)
+		a.noOtherLogs = sameFile(where, logDir)
 	}
 	a.logs, err = list(logDir, logPrefix)
 	return err
@@ -81,8 +81,8 @@ func (a *Archive) listDir(dir string) error {
 // useSnapshot makes the file at path the archive's only snapshot, whatever its name is.
 func (a *Archive) useSnapshot(path string) error {
 	zxid, _ := zxidOf(filepath.Base(path), snapshotPrefix)
-	a.snapshots, a.alone = []file{{path: path, zxid: zxid}}, a.o.Logs == ""
-	if a.alone {
+	a.snapshots, a.noOtherLogs = []file{{path: path, zxid: zxid}}, a.o.Logs == ""
+	if a.noOtherLogs {
 		return nil
 	}
 	where, err := filesDir(a.o.Logs)

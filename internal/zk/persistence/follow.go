@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file reads the logs of a running server: it follows them as they grow, and checks that they belong to that
+// server.
+
 const (
 	// pollInterval is the time between two reads of a log.
 	pollInterval = 10 * time.Millisecond
@@ -129,7 +132,8 @@ func (t *Tail) take(txn *datatree.Txn) error {
 	case txn.Zxid <= t.last:
 		return nil
 	case !follows(t.last, txn.Zxid):
-		return fmt.Errorf("%w: 0x%x follows 0x%x, so a log is missing", datatree.ErrDamaged, int64(txn.Zxid), int64(t.last))
+		return fmt.Errorf("%w: 0x%x follows 0x%x, so a log is missing", datatree.ErrDamaged, int64(txn.Zxid),
+			int64(t.last))
 	}
 	t.waiting, t.last = append(t.waiting, txn), txn.Zxid
 	return nil

@@ -15,6 +15,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file reads transaction logs, and distinguishes the incomplete last entry of a healthy log from damage.
+
 const (
 	logMagic   = 0x5a4b4c47 // ZKLG
 	endOfEntry = 'B'
@@ -42,7 +44,7 @@ func readLog(f file, each func(txn *datatree.Txn, before znode.Zxid) error) erro
 	return scanLog(f, decodeCopy, each)
 }
 
-// decoder decodes an entry of a log. The next entry overwrites it.
+// decoder decodes an entry of a log. The memory of entry is reused for the next one.
 type decoder func(entry []byte) (*datatree.Txn, error)
 
 // decodeCopy is the decoder for transactions that may be kept.
@@ -56,8 +58,8 @@ func decodeInPlace(selects datatree.Selector) decoder {
 
 // scanLog is readLog with a decoder.
 func scanLog(f file, decode decoder, each func(txn *datatree.Txn, before znode.Zxid) error) error {
-	if !f.moment.IsZero() {
-		return each(&datatree.Txn{Zxid: f.zxid, Time: f.moment.UnixMilli()}, 0)
+	if !f.snapshotTime.IsZero() {
+		return each(&datatree.Txn{Zxid: f.zxid, Time: f.snapshotTime.UnixMilli()}, 0)
 	}
 	l, err := openLog(f)
 	if err != nil {
@@ -158,7 +160,7 @@ func (l *logFile) checkRest() error {
 	return nil
 }
 
-// maxRestBytes limits how much data after an unreadable entry is examined.
+// maxRestBytes limits how much data after an unreadable entry is checked.
 const maxRestBytes = 64 << 20
 
 // readData returns up to maxRestBytes of a file from offset at, without the zeros at the file's end.

@@ -15,9 +15,9 @@ import (
 
 // A transaction with a damaged length is never mistaken for the end of the log, whatever its position.
 func TestDamagedLength(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	name := filepath.Join(dir, versionDir, "log.a")
-	keep(t, dir, 10, 14, make([]byte, 3*len(zeros))...)
+	writeLog(t, dir, 10, 14, make([]byte, 3*len(zeros))...)
 	whole, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
@@ -45,13 +45,13 @@ func TestDamagedLength(t *testing.T) {
 		at += entryFramingBytes + int(right)
 	}
 	write(t, name, whole)
-	has(t, dir, 14)
+	checkTree(t, dir, 14)
 }
 
 // A running ZooKeeper may complete a transaction right after a part of it was read.
 func TestWrittenMeanwhile(t *testing.T) {
 	dir := t.TempDir()
-	keep(t, dir, 10, 12)
+	writeLog(t, dir, 10, 12)
 	l, err := openLog(file{path: filepath.Join(dir, versionDir, "log.a"), zxid: 10})
 	if err != nil {
 		t.Fatal(err)
@@ -64,35 +64,36 @@ func TestWrittenMeanwhile(t *testing.T) {
 }
 
 // Missing data is an error. With Options.Missing, Read returns what remains and reports the reasons.
-func TestMissing(t *testing.T) {
+func TestMissingDataIsAnErrorUnlessAllowed(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose func(t *testing.T, dir string)
 		left znode.Zxid // 0 if nothing remains
 		want error
 	}{
-		"the logs end before the newest snapshot": {func(t *testing.T, dir string) { keep(t, dir, 2, 5) }, 9, ErrNoLogs},
-		"there are no logs":                       {func(*testing.T, string) {}, 9, ErrNoLogs},
+		"the logs end before the newest snapshot": {func(t *testing.T, dir string) { writeLog(t, dir, 2, 5) }, 9,
+			ErrNoLogs},
+		"there are no logs": {func(*testing.T, string) {}, 9, ErrNoLogs},
 		"a log between two": {func(t *testing.T, dir string) {
-			keep(t, dir, 9, 11)
-			keep(t, dir, 14, 16)
+			writeLog(t, dir, 9, 11)
+			writeLog(t, dir, 14, 16)
 		}, 11, datatree.ErrDamaged},
 		"a log between two epochs": {func(t *testing.T, dir string) {
-			keep(t, dir, 9, 11)
-			keep(t, dir, 1<<32+1, 1<<32+4) // each creates a znode below the root, which counts them
+			writeLog(t, dir, 9, 11)
+			writeLog(t, dir, 1<<32+1, 1<<32+4) // each creates a znode below the root, which counts them
 		}, 11, datatree.ErrDamaged},
 		"the newest snapshot is damaged, and the logs end before it": {func(t *testing.T, dir string) {
-			keep(t, dir, 1, 5)
+			writeLog(t, dir, 1, 5)
 			flip(t, filepath.Join(dir, versionDir, "snapshot.9"))
 		}, 5, datatree.ErrDamaged},
 		"the only snapshot, and the logs do not go back to the first transaction": {func(t *testing.T, dir string) {
-			keep(t, dir, 1<<33+1, 1<<33+4)
+			writeLog(t, dir, 1<<33+1, 1<<33+4)
 			if err := os.Remove(filepath.Join(dir, versionDir, "snapshot.9")); err != nil {
 				t.Fatal(err)
 			}
 		}, 0, ErrNoSnapshot},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := stored(t, 9)
+			dir := snapshotDir(t, 9)
 			c.lose(t, dir)
 			if tree, err := Read(dir, Options{}); !errors.Is(err, c.want) {
 				t.Errorf("%+v, %v", tree, err)
@@ -110,8 +111,8 @@ func TestMissing(t *testing.T) {
 
 // A server writes a snapshot at the start of an epoch, before the epoch has a transaction.
 func TestSnapshotOfANewEpoch(t *testing.T) {
-	dir := stored(t, 9)
-	keep(t, dir, 1, 9)
+	dir := snapshotDir(t, 9)
+	writeLog(t, dir, 1, 9)
 	files := filepath.Join(dir, versionDir)
 	if err := os.Rename(filepath.Join(files, "snapshot.9"), filepath.Join(files, "snapshot.200000000")); err != nil {
 		t.Fatal(err)
@@ -122,10 +123,10 @@ func TestSnapshotOfANewEpoch(t *testing.T) {
 }
 
 // An unused ZooKeeper has an empty snapshot, and a log without transactions.
-func TestUnused(t *testing.T) {
-	dir := stored(t, 0)
-	keep(t, dir, 1, 0)
-	has(t, dir, 0)
+func TestUnusedZooKeeperHasAnEmptyTree(t *testing.T) {
+	dir := snapshotDir(t, 0)
+	writeLog(t, dir, 1, 0)
+	checkTree(t, dir, 0)
 	if tree, err := Read(dir, Options{}); err != nil || tree.Zxid != 0 {
 		t.Errorf("%+v, %v", tree, err)
 	}
@@ -133,7 +134,7 @@ func TestUnused(t *testing.T) {
 
 // The data after the tree depends on ZooKeeper's version and settings.
 func TestEndsOfSnapshots(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	name := filepath.Join(dir, versionDir, "snapshot.9")
 	plain, err := os.ReadFile(name)
 	if err != nil {
@@ -173,13 +174,13 @@ func TestEndsOfSnapshots(t *testing.T) {
 
 // A backup may have the files without version-2 around them, or a single snapshot under any name.
 func TestBareFiles(t *testing.T) {
-	dir := stored(t, 9)
-	keep(t, dir, 9, 12)
+	dir := snapshotDir(t, 9)
+	writeLog(t, dir, 9, 12)
 	bare := filepath.Join(t.TempDir(), "backup")
 	if err := os.Rename(filepath.Join(dir, versionDir), bare); err != nil {
 		t.Fatal(err)
 	}
-	has(t, bare, 12)
+	checkTree(t, bare, 12)
 	for _, name := range []string{"snapshot.9", "monday.snap"} {
 		path := filepath.Join(bare, name)
 		if err := os.Rename(filepath.Join(bare, "snapshot.9"), path); err != nil {
@@ -192,7 +193,7 @@ func TestBareFiles(t *testing.T) {
 }
 
 // An unreadable directory is not reported as empty.
-func TestUnreadable(t *testing.T) {
+func TestUnreadableDirectoryIsNotReportedAsEmpty(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Symlink(versionDir, filepath.Join(dir, versionDir)); err != nil { // a loop
 		t.Fatal(err)
@@ -200,7 +201,7 @@ func TestUnreadable(t *testing.T) {
 	if _, err := Read(dir, Options{}); err == nil || errors.Is(err, ErrNoData) {
 		t.Errorf("a directory that cannot be opened: %v", err)
 	}
-	closed := stored(t, 3)
+	closed := snapshotDir(t, 3)
 	if err := os.Chmod(closed, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -222,9 +223,9 @@ func TestUnreadable(t *testing.T) {
 
 // The zeros with which ZooKeeper pads its logs do not count as data.
 func TestZerosAreNoData(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	for first := znode.Zxid(10); first < 40; first += 10 {
-		keep(t, dir, first, first+9, make([]byte, 8*len(zeros))...)
+		writeLog(t, dir, first, first+9, make([]byte, 8*len(zeros))...)
 	}
 	a, err := Open(dir, Options{})
 	if err != nil {
@@ -237,8 +238,8 @@ func TestZerosAreNoData(t *testing.T) {
 
 // If there are several snapshots and no logs, the newest snapshot is the last known state.
 func TestSnapshotsAlone(t *testing.T) {
-	dir := stored(t, 9)
-	newer := filepath.Join(stored(t, 12), versionDir, "snapshot.c")
+	dir := snapshotDir(t, 9)
+	newer := filepath.Join(snapshotDir(t, 12), versionDir, "snapshot.c")
 	if err := os.Rename(newer, filepath.Join(dir, versionDir, "snapshot.c")); err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +259,7 @@ func TestSnapshotsAlone(t *testing.T) {
 	if !errors.As(err, &gap) || gap.Last != 9 || gap.Next.Zxid != 12 {
 		t.Errorf("between them: %v", err)
 	}
-	has(t, dir, 12)
+	checkTree(t, dir, 12)
 	if tree, err := Read(filepath.Join(dir, versionDir, "snapshot.9"), Options{}); err != nil || tree.Zxid != 9 {
 		t.Errorf("the older one: %+v, %v", tree, err)
 	}

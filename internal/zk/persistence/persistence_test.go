@@ -35,8 +35,8 @@ func entryOf(zxid znode.Zxid, op proto.OpCode, body []byte) []byte {
 	return append(jute.AppendBuffer(jute.AppendLong(nil, int64(adler32.Checksum(b))), b), endOfEntry)
 }
 
-// keep writes a log of the transactions from first to last, followed by the bytes in more.
-func keep(t *testing.T, dir string, first, last znode.Zxid, more ...byte) {
+// writeLog writes a log of the transactions from first to last, followed by the bytes in more.
+func writeLog(t *testing.T, dir string, first, last znode.Zxid, more ...byte) {
 	t.Helper()
 	b := jute.AppendLong(jute.AppendInt(jute.AppendInt(nil, logMagic), fileVersion), 0)
 	for zxid := first; zxid <= last; zxid++ {
@@ -52,11 +52,11 @@ func write(t *testing.T, name string, b []byte) {
 	}
 }
 
-// stored returns a directory with a snapshot of the tree after the transaction zxid.
-func stored(t *testing.T, zxid znode.Zxid) (dir string) {
+// snapshotDir returns a directory with a snapshot of the tree after the transaction zxid.
+func snapshotDir(t *testing.T, zxid znode.Zxid) (dir string) {
 	t.Helper()
 	before := t.TempDir()
-	keep(t, before, 1, zxid)
+	writeLog(t, before, 1, zxid)
 	tree, err := Read(before, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -68,8 +68,8 @@ func stored(t *testing.T, zxid znode.Zxid) (dir string) {
 	return dir
 }
 
-// has checks that the tree in dir has the transactions up to zxid, and no more.
-func has(t *testing.T, dir string, zxid znode.Zxid) {
+// checkTree checks that the tree in dir has the transactions up to zxid, and no more.
+func checkTree(t *testing.T, dir string, zxid znode.Zxid) {
 	t.Helper()
 	tree, err := Read(dir, Options{Log: zerolog.New(zerolog.NewTestWriter(t)), Logs: dir})
 	if err != nil {
@@ -82,17 +82,17 @@ func has(t *testing.T, dir string, zxid znode.Zxid) {
 }
 
 func TestSnapshotAndLogs(t *testing.T) {
-	dir := stored(t, 9)
-	has(t, dir, 9)
-	keep(t, dir, 5, 12)
-	keep(t, dir, 13, 14, make([]byte, 100)...)
-	has(t, dir, 14)
-	has(t, filepath.Join(dir, versionDir), 14)
+	dir := snapshotDir(t, 9)
+	checkTree(t, dir, 9)
+	writeLog(t, dir, 5, 12)
+	writeLog(t, dir, 13, 14, make([]byte, 100)...)
+	checkTree(t, dir, 14)
+	checkTree(t, filepath.Join(dir, versionDir), 14)
 }
 
 func TestPackedSnapshots(t *testing.T) {
 	for _, packing := range []string{".gz", ".snappy"} {
-		dir := stored(t, 9)
+		dir := snapshotDir(t, 9)
 		name := filepath.Join(dir, versionDir, "snapshot.9")
 		plain, err := os.ReadFile(name)
 		if err != nil {
@@ -113,46 +113,46 @@ func TestPackedSnapshots(t *testing.T) {
 		if err := os.Remove(name); err != nil {
 			t.Fatal(err)
 		}
-		has(t, dir, 9)
+		checkTree(t, dir, 9)
 	}
 }
 
 // A server that is stopped while it writes leaves half a transaction, or half a snapshot.
 func TestCutWhileItWasWritten(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	torn := entry(12)
 	clear(torn[len(torn)/2:])
-	keep(t, dir, 10, 11, torn...)
+	writeLog(t, dir, 10, 11, torn...)
 	write(t, filepath.Join(dir, versionDir, "snapshot.b"), []byte("ZKSN\x00\x00"))
-	has(t, dir, 11)
+	checkTree(t, dir, 11)
 }
 
 // A snapshot lacks znodes that were deleted while it was written, and the log still changes and deletes them.
 func TestDeletedWhileTheSnapshotWasWritten(t *testing.T) {
-	dir := stored(t, 9)
+	dir := snapshotDir(t, 9)
 	gone := jute.AppendString(nil, "/gone")
 	set := entryOf(10, proto.OpSetData, jute.AppendInt(jute.AppendBuffer(gone, nil), 1))
-	keep(t, dir, 10, 9, append(set, entryOf(11, proto.OpDelete, gone)...)...)
+	writeLog(t, dir, 10, 9, append(set, entryOf(11, proto.OpDelete, gone)...)...)
 	if tree, err := Read(dir, Options{}); err != nil || tree.Zxid != 11 {
 		t.Errorf("%+v, %v", tree, err)
 	}
 }
 
-func TestDamage(t *testing.T) {
+func TestReadRejectsDamagedOrMissingFiles(t *testing.T) {
 	for name, break_ := range map[string]func(t *testing.T, dir string){
 		"a transaction within the log": func(t *testing.T, dir string) {
 			torn := entry(12)
 			torn[30]++
-			keep(t, dir, 10, 11, append(torn, entry(13)...)...)
+			writeLog(t, dir, 10, 11, append(torn, entry(13)...)...)
 		},
-		"a log is missing": func(t *testing.T, dir string) { keep(t, dir, 11, 12) },
+		"a log is missing": func(t *testing.T, dir string) { writeLog(t, dir, 11, 12) },
 		"it is not a transaction log": func(t *testing.T, dir string) {
 			write(t, filepath.Join(dir, versionDir, "log.a"), make([]byte, 99))
 		},
 		"the only snapshot": func(t *testing.T, dir string) { flip(t, filepath.Join(dir, versionDir, "snapshot.9")) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := stored(t, 9)
+			dir := snapshotDir(t, 9)
 			break_(t, dir)
 			if tree, err := Read(dir, Options{Logs: dir}); !errors.Is(err, datatree.ErrDamaged) {
 				t.Errorf("%+v, %v", tree, err)
@@ -172,11 +172,11 @@ func flip(t *testing.T, name string) {
 	write(t, name, b)
 }
 
-func TestNoData(t *testing.T) {
+func TestReadReportsWhichDataIsMissing(t *testing.T) {
 	empty := t.TempDir()
 	for dir, want := range map[string]error{
 		empty: ErrNoData, filepath.Join(empty, "missing"): os.ErrNotExist,
-		filepath.Join(empty, versionDir): ErrNoData, stored(t, 3): ErrNoLogs,
+		filepath.Join(empty, versionDir): ErrNoData, snapshotDir(t, 3): ErrNoLogs,
 	} {
 		if filepath.Base(dir) == versionDir {
 			if err := os.Mkdir(dir, 0o755); err != nil {
@@ -190,18 +190,18 @@ func TestNoData(t *testing.T) {
 }
 
 // Write refuses a directory with newer data, because ZooKeeper would start with that.
-func TestLaterData(t *testing.T) {
-	nine := stored(t, 9)
+func TestWriteRefusesADirectoryWithNewerData(t *testing.T) {
+	nine := snapshotDir(t, 9)
 	tree, err := Read(nine, Options{Logs: nine})
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir, logDir := t.TempDir(), t.TempDir()
-	keep(t, logDir, 5, 10)
+	writeLog(t, logDir, 5, 10)
 	if err := Write(dir, logDir, tree); !errors.Is(err, ErrNewerData) {
 		t.Errorf("%v", err)
 	}
-	if err := Write(stored(t, 8), "", tree); err != nil {
+	if err := Write(snapshotDir(t, 8), "", tree); err != nil {
 		t.Error(err)
 	}
 }
@@ -212,8 +212,8 @@ func sealAgain(b []byte) []byte {
 }
 
 // Try detects a directory that cannot be written, and leaves no files.
-func TestTry(t *testing.T) {
-	tree, err := Read(filepath.Join(stored(t, 9), versionDir, "snapshot.9"), Options{})
+func TestTryDetectsAnUnwritableDirectoryAndLeavesNoFiles(t *testing.T) {
+	tree, err := Read(filepath.Join(snapshotDir(t, 9), versionDir, "snapshot.9"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,8 +232,8 @@ func TestTry(t *testing.T) {
 }
 
 // The files that Write creates belong to ZooKeeper's user.
-func TestOwner(t *testing.T) {
-	tree, err := Read(filepath.Join(stored(t, 9), versionDir, "snapshot.9"), Options{})
+func TestWrittenFilesBelongToTheDirectoryOwner(t *testing.T) {
+	tree, err := Read(filepath.Join(snapshotDir(t, 9), versionDir, "snapshot.9"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

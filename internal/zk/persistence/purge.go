@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file limits the age and size of hquorum's history, and sets its files aside when the tree goes back to an
+// earlier zxid.
+
 // Purge deletes the oldest snapshot, and the logs that no other snapshot needs, as long as the files together
 // exceed size bytes or are needed only for times older than age. Abandoned files go first. It always keeps the newest
 // snapshot.
@@ -62,7 +65,8 @@ type span struct {
 	next    func() time.Time // when the next span in its directory begins; nil if there is none
 }
 
-// endsBefore reports whether the span shows nothing from a time on. The server may have been down until the next one.
+// endsBefore reports whether the span covers only times before t. That is so if its last write or the start of the next
+// span precedes t. The two differ if the server was down in between.
 func (s span) endsBefore(t time.Time) bool {
 	return s.written.Before(t) || s.next != nil && s.next().Before(t)
 }
@@ -74,12 +78,12 @@ func spansIn(where string) (all []span, err error) {
 	for ; len(snapshots) > 1; snapshots = snapshots[1:] {
 		files, next := []file{snapshots[0]}, snapshots[1]
 		later := logs
-		// The oldest log goes if it ends before the next snapshot, and is not that snapshot's own.
+		// The oldest log belongs to this span if it ends before the next snapshot, and does not begin at that snapshot.
 		for len(logs) > 1 && logs[1].zxid <= next.zxid+1 && logs[0].zxid < next.zxid {
 			files, logs = append(files, logs[0]), logs[1:]
 		}
 		s := spanOf(files)
-		s.next = func() time.Time { return timeOf(later, next) }
+		s.next = func() time.Time { return startTime(later, next) }
 		all = append(all, s)
 	}
 	last := spanOf(slices.Concat(snapshots, logs))
@@ -101,7 +105,8 @@ func spanOf(files []file) (s span) {
 	return s
 }
 
-// abandonedPrefix begins the name of a former version-2. A serial number follows, in the form of a zxid.
+// abandonedPrefix begins the name of a version-2 directory that was set aside. A serial number follows, formatted like
+// a zxid.
 const abandonedPrefix = "abandoned."
 
 // Abandoned returns the directories that AbandonAfter has made in dir, oldest first. Open can read each of them.
@@ -116,7 +121,7 @@ func Abandoned(dir string) (paths []string) {
 // AbandonAfter moves all snapshots and logs to a new directory if they go beyond zxid. Files are ordered by zxid, so
 // those of a tree that has gone back cannot share a directory with the earlier ones.
 func AbandonAfter(dir string, zxid znode.Zxid) error {
-	if reach(dir) <= zxid {
+	if highestZxid(dir) <= zxid {
 		return nil
 	}
 	earlier, err := list(dir, abandonedPrefix)
@@ -134,8 +139,8 @@ func AbandonAfter(dir string, zxid znode.Zxid) error {
 	return disk.SyncDir(dir)
 }
 
-// reach returns the highest zxid in the files of dir, as far as they can be read.
-func reach(dir string) (highest znode.Zxid) {
+// highestZxid returns the highest zxid in the files of dir, as far as they can be read.
+func highestZxid(dir string) (highest znode.Zxid) {
 	a := &Archive{}
 	if a.listDir(dir) != nil {
 		return 0

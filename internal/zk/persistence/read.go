@@ -19,8 +19,8 @@ type Options struct {
 	// Logs is the directory of the logs (dataLogDir), if it is not the data directory. Setting it to the data
 	// directory itself declares that there are no logs elsewhere.
 	Logs string
-	// Missing, if set, makes Read return what remains when data is missing or damaged. Read calls it with each
-	// such problem.
+	// Missing, if set, makes Read return what remains when data is missing or damaged. Read calls it with each such
+	// error.
 	Missing func(error)
 	// Log receives progress messages at debug level.
 	Log zerolog.Logger
@@ -39,7 +39,7 @@ func Read(dir string, o Options) (*datatree.Tree, error) {
 		return nil, err
 	}
 	var first error // the error from the newest snapshot
-	var left *datatree.Tree
+	var remaining *datatree.Tree
 	for t, err := range a.trees() {
 		if err == nil {
 			err = a.replay(t)
@@ -49,20 +49,20 @@ func Read(dir string, o Options) (*datatree.Tree, error) {
 		}
 		o.Log.Debug().Msg(err.Error())
 		first = cmp.Or(first, err)
-		if left == nil || t != nil && t.Whole() && !left.Whole() {
-			left = t
+		if remaining == nil || t != nil && t.Whole() && !remaining.Whole() {
+			remaining = t
 		}
 	}
-	if left == nil || o.Missing == nil {
+	if remaining == nil || o.Missing == nil {
 		return nil, first
 	}
-	o.Missing(fmt.Errorf("%w; what is left ends with 0x%x", first, int64(left.Zxid)))
-	if !left.Whole() {
+	o.Missing(fmt.Errorf("%w; what is left ends with 0x%x", first, int64(remaining.Zxid)))
+	if !remaining.Whole() {
 		o.Missing(fmt.Errorf("only some of the changes from 0x%x to 0x%x are there",
-			int64(left.Zxid)+1, int64(left.Newest())))
-		left.Zxid = max(left.Zxid, left.Newest())
+			int64(remaining.Zxid)+1, int64(remaining.Newest())))
+		remaining.Zxid = max(remaining.Zxid, remaining.Newest())
 	}
-	return left, nil
+	return remaining, nil
 }
 
 // trees yields the trees that the logs can be applied to. It starts with the newest snapshot and continues with
@@ -119,7 +119,7 @@ func (a *Archive) replay(t *datatree.Tree) error {
 			datatree.ErrDamaged)
 	}
 	last := t.Zxid
-	if last == begun && !a.alone {
+	if last == begun && !a.noOtherLogs {
 		logged, err := a.Last()
 		if err != nil {
 			return err
@@ -158,7 +158,8 @@ type Gap struct {
 }
 
 func (g *Gap) Error() string {
-	return fmt.Sprintf("%v: 0x%x follows 0x%x, so a log is missing (dataLogDir?)", datatree.ErrDamaged, int64(g.Next.Zxid), int64(g.Last))
+	return fmt.Sprintf("%v: 0x%x follows 0x%x, so a log is missing (dataLogDir?)", datatree.ErrDamaged,
+		int64(g.Next.Zxid), int64(g.Last))
 }
 
 // Unwrap returns datatree.ErrDamaged: a gap counts as damage.

@@ -11,7 +11,8 @@ import (
 	"github.com/magiconair/properties"
 )
 
-// ErrRunning means that a server uses the directory. It would lose its log, and restart on the tree to be written.
+// ErrRunning means that a server is using the directory. Writing there would take away its log, and it would restart
+// with the written tree.
 var ErrRunning = errors.New("a ZooKeeper is running")
 
 // checkStopped returns ErrRunning if a process keeps its files in one of the version-2 directories. It sees only the
@@ -20,7 +21,7 @@ func checkStopped(versions []string) error {
 	all, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
 	for _, name := range all {
 		p := process(name)
-		for _, used := range slices.Concat(p.logging(), p.configured()) {
+		for _, used := range slices.Concat(p.openLogDirs(), p.configuredDirs()) {
 			if i := slices.IndexFunc(versions, func(v string) bool { return sameFile(v, p.path(used)) }); i >= 0 {
 				return fmt.Errorf("%w in %s (process %s): stop it first, or name another directory",
 					ErrRunning, filepath.Dir(versions[i]), filepath.Base(name))
@@ -30,7 +31,7 @@ func checkStopped(versions []string) error {
 	return nil
 }
 
-// process is a directory of /proc. What cannot be read there is no evidence.
+// process is a process's directory in /proc. Whatever cannot be read there is ignored.
 type process string
 
 // path returns the name by which we reach a file of p, which may run in a container.
@@ -41,23 +42,24 @@ func (p process) path(name string) string {
 	return string(p) + "/cwd/" + name
 }
 
-// logging returns the version-2 directories in which p has a log open for writing.
-func (p process) logging() (versions []string) {
+// openLogDirs returns the version-2 directories in which p has a log open for writing.
+func (p process) openLogDirs() (versions []string) {
 	links, _ := filepath.Glob(string(p) + "/fd/*")
 	for _, link := range links {
 		name, _ := os.Readlink(link)
 		if !strings.HasPrefix(filepath.Base(name), logPrefix) || filepath.Base(filepath.Dir(name)) != versionDir {
 			continue
 		}
-		if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 { // the link has the mode of the open
+		if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 { // a link has its descriptor's mode
 			versions = append(versions, filepath.Dir(name))
 		}
 	}
 	return versions
 }
 
-// configured returns the version-2 directories of p if it is a ZooKeeper. That opens no log before its first write.
-func (p process) configured() (versions []string) {
+// configuredDirs returns the version-2 directories in p's configuration, if p is a ZooKeeper. This finds an idle
+// server, which opens no log before its first write.
+func (p process) configuredDirs() (versions []string) {
 	line, _ := os.ReadFile(string(p) + "/cmdline")
 	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
 	class := slices.IndexFunc(args, func(arg string) bool {

@@ -26,10 +26,11 @@ func TestOnlyAWriterOfTheLogRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := checkStopped(places(dir, logs)); !errors.Is(err, want) {
+		if err := checkStopped(versionDirs(dir, logs)); !errors.Is(err, want) {
 			t.Errorf("a log that is open with mode %d: got %v; want %v", mode, err, want)
 		}
-		if err := errors.Join(checkStopped(places(dir, "")), log.Close(), checkStopped(places(dir, logs))); err != nil {
+		if err := errors.Join(checkStopped(versionDirs(dir, "")), log.Close(),
+			checkStopped(versionDirs(dir, logs))); err != nil {
 			t.Errorf("another directory, and a closed log: got %v; want no error", err)
 		}
 	}
@@ -58,9 +59,9 @@ func TestIdleZooKeeperRuns(t *testing.T) {
 				t.Errorf("%s: got %v; want ErrRunning", args, err)
 			}
 		}
-		other := checkStopped(places(usedDir(t), ""))
+		other := checkStopped(versionDirs(usedDir(t), ""))
 		_, _ = in.Close(), server.Wait() // it fails at the end of its input
-		if err := errors.Join(other, checkStopped(places(dir, ""))); err != nil {
+		if err := errors.Join(other, checkStopped(versionDirs(dir, ""))); err != nil {
 			t.Errorf("%s, another directory, and after the stop: got %v; want no error", args, err)
 		}
 	}

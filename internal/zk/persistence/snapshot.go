@@ -20,6 +20,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file reads snapshots, whether plain or compressed, and verifies their checksums and digests.
+
 const (
 	snapshotMagic = 0x5a4b534e // ZKSN
 	fileVersion   = 2
@@ -117,12 +119,12 @@ func markAhead(t *datatree.Tree, zxid znode.Zxid) {
 
 // checkSeal reads a seal, and compares it with the checksum of everything read before it.
 func checkSeal(r *jute.Reader, sum hash.Hash32) error {
-	is := int64(sum.Sum32())
-	told, end := r.Long(), r.String()
+	computed := int64(sum.Sum32())
+	stored, end := r.Long(), r.String()
 	switch {
 	case r.Err() != nil:
 		return r.Err()
-	case told != is || end != seal:
+	case stored != computed || end != seal:
 		return fmt.Errorf("%w: the checksum is wrong", datatree.ErrDamaged)
 	}
 	return nil

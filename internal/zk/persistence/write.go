@@ -22,6 +22,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file writes a data directory from which a ZooKeeper server can start, and moves its older files aside.
+
 // ErrNewerData means that the directory holds newer data, which ZooKeeper would load instead of the tree to be written.
 var ErrNewerData = errors.New("there is later data already")
 
@@ -31,7 +33,7 @@ func Write(dir, logDir string, t *datatree.Tree) error {
 	if err := checkTarget(dir, logDir, t.Zxid); err != nil {
 		return err
 	}
-	for _, where := range places(dir, logDir) {
+	for _, where := range versionDirs(dir, logDir) {
 		if !blocked(where) {
 			continue
 		}
@@ -42,7 +44,7 @@ func Write(dir, logDir string, t *datatree.Tree) error {
 	if err := writeTree(versionOf(dir), t, (*disk.File).Keep); err != nil {
 		return err
 	}
-	for _, where := range places(dir, logDir) {
+	for _, where := range versionDirs(dir, logDir) {
 		if err := setAside(where, t.Zxid); err != nil {
 			return err
 		}
@@ -51,7 +53,7 @@ func Write(dir, logDir string, t *datatree.Tree) error {
 }
 
 func checkTarget(dir, logDir string, zxid znode.Zxid) error {
-	if err := checkStopped(places(dir, logDir)); err != nil {
+	if err := checkStopped(versionDirs(dir, logDir)); err != nil {
 		return err
 	}
 	return CheckNothingNewer(dir, logDir, zxid)
@@ -124,7 +126,7 @@ func makeDir(dir string) error {
 
 // CheckNothingNewer returns ErrNewerData if a snapshot or a log has anything after zxid.
 func CheckNothingNewer(dataDir, logDir string, zxid znode.Zxid) error {
-	for _, dir := range slices.DeleteFunc(places(dataDir, logDir), blocked) {
+	for _, dir := range slices.DeleteFunc(versionDirs(dataDir, logDir), blocked) {
 		for _, kind := range []string{snapshotPrefix, logPrefix} {
 			all, err := list(dir, kind)
 			if err != nil {
@@ -244,8 +246,8 @@ func versionOf(dir string) string {
 	return filepath.Join(dir, versionDir)
 }
 
-// places returns the directories in which a ZooKeeper looks for snapshots and logs.
-func places(dir, logDir string) []string {
+// versionDirs returns the version-2 directories in which a ZooKeeper looks for snapshots and logs.
+func versionDirs(dir, logDir string) []string {
 	all := []string{versionOf(dir)}
 	if logDir != "" {
 		all = append(all, versionOf(logDir))
@@ -259,8 +261,8 @@ func blocked(where string) bool {
 	return err == nil && info.Mode().IsRegular() && info.Size() == 0
 }
 
-// setAside moves all logs, and the snapshots before zxid, out of ZooKeeper's sight. A leader may otherwise send a
-// follower the difference from an old log, in place of the snapshot.
+// setAside moves all logs, and the snapshots before zxid, to a directory that ZooKeeper does not read. Otherwise a
+// leader might send a follower a DIFF from an old log instead of the snapshot.
 func setAside(where string, zxid znode.Zxid) error {
 	snapshots, err := list(where, snapshotPrefix)
 	logs, failed := list(where, logPrefix)

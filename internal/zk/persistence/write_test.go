@@ -10,8 +10,8 @@ import (
 )
 
 func TestWriteSetsOldFilesAside(t *testing.T) {
-	dir, logDir, tree := stored(t, 3), t.TempDir(), datatree.New()
-	keep(t, logDir, 5, 10)
+	dir, logDir, tree := snapshotDir(t, 3), t.TempDir(), datatree.New()
+	writeLog(t, logDir, 5, 10)
 	tree.Zxid = 0x20
 	if err := errors.Join(Write(dir, logDir, tree), Write(dir, logDir, tree)); err != nil {
 		t.Fatal(err)

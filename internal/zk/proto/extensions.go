@@ -7,14 +7,17 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has hquorum's extensions of the protocol. Each is a getData of a special path, to which ZooKeeper responds
+// with NoNode.
+
 // DeparturesPrefix is an extension of hquorum. A getData of a DeparturesPath returns Departures as JSON.
 const DeparturesPrefix = "/zookeeper/departures/"
 
-// DeparturesPath returns the path that asks why znodes at or below root are gone. cursor is 0, or comes from the last
-// answer on the same connection.
+// DeparturesPath returns the path for asking why znodes at or below root were deleted. cursor is 0, or comes from the
+// last response on the same connection.
 //
-// The path has an empty name, as in /zookeeper/departures/0//hbase. So nobody can create a znode there, and ZooKeeper
-// always answers NoNode.
+// The path has an empty element, as in /zookeeper/departures/0//hbase. So nobody can create a znode there, and
+// ZooKeeper always responds with NoNode.
 func DeparturesPath(cursor uint64, root znode.Path) znode.Path {
 	return znode.Path(DeparturesPrefix+strconv.FormatUint(cursor, 10)+"/") + root
 }
@@ -30,26 +33,26 @@ func ParseDeparturesPath(p znode.Path) (cursor uint64, root znode.Path, ok bool)
 	return cursor, znode.Path(rest), err == nil && strings.HasPrefix(rest, "/")
 }
 
-// Departures is one answer to a DeparturesPath. A row has the JSON form of hbasemodel.Departure.
+// Departures is the response to a getData of a DeparturesPath. A row has the JSON form of hbasemodel.Departure.
 type Departures[Row any] struct {
 	// Rows are the departures that were recorded or corrected after the request's cursor.
 	Rows []Row `json:"rows,omitempty"`
-	// Cursor is for the next request. More means that it has further rows already.
+	// Cursor is to be passed in the next request. More means that further rows are available already.
 	Cursor uint64 `json:"cursor"`
 	More   bool   `json:"more,omitempty"`
 	// Withheld means that rows were left out because of ACLs.
 	Withheld bool `json:"withheld,omitempty"`
 }
 
-// OriginsPath is an extension of hquorum. A getData of it returns Origins as JSON. It has an empty name, so nobody can
-// create a znode there, and ZooKeeper always answers NoNode.
+// OriginsPath is an extension of hquorum. A getData of it returns Origins as JSON. It has an empty element, so nobody
+// can create a znode there, and ZooKeeper always responds with NoNode.
 const OriginsPath znode.Path = "/zookeeper/origins//"
 
 // Origins holds the host:port from which the sessions of masters and region servers last connected.
 type Origins map[znode.SessionID]string
 
 // OwnerPrefix is an extension of hquorum. A getData of this prefix plus the path of a znode returns that znode's Stat,
-// and says whether its owner is connected. No listing shows such a path, and ZooKeeper answers NoNode.
+// and whether its owner is connected. No listing shows such a path, and ZooKeeper responds with NoNode.
 const OwnerPrefix = "/zookeeper/owner"
 
 // The data of a path below OwnerPrefix.

@@ -7,12 +7,12 @@ import "github.com/hquorum/hquorum/shim/znode"
 // who knows the id.
 func Password(id znode.SessionID) (p [16]byte) {
 	const (
-		turned     = 0xB3415C00
-		multiplier = 0x5DEECE66D
-		increment  = 0xB
-		mask       = 1<<48 - 1
+		superSecret = 0xB3415C00
+		multiplier  = 0x5DEECE66D
+		increment   = 0xB
+		mask        = 1<<48 - 1
 	)
-	state := (uint64(id) ^ turned ^ multiplier) & mask
+	state := (uint64(id) ^ superSecret ^ multiplier) & mask
 	for i := 0; i < len(p); i += 4 {
 		state = (state*multiplier + increment) & mask
 		for j, word := 0, uint32(state>>16); j < 4; j, word = j+1, word>>8 {

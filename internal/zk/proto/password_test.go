@@ -8,7 +8,7 @@ import (
 )
 
 // The passwords are those of java.util.Random in OpenJDK 17.
-func TestPassword(t *testing.T) {
+func TestPasswordMatchesJavaRandom(t *testing.T) {
 	for id, want := range map[znode.SessionID]string{
 		0x1000abcd1230000:   "bfe6dcade00a07a535ad458629a6c6fd",
 		-0x7ffffffffffffff1: "c4968c4a77263663aa840b9450cbbd08",

@@ -1,7 +1,3 @@
-// Package conf asks a running ZooKeeper for its servers and their settings.
-//
-// ZooKeeper 3.5 and later list their servers in /zookeeper/config (QuorumVerifier.toString). Older servers
-// report their own ports through the four-letter word conf.
 package ensemble
 
 import (
@@ -19,16 +15,21 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file asks a running ZooKeeper for its servers and their settings.
+//
+// ZooKeeper 3.5 and later list their servers in /zookeeper/config (QuorumVerifier.toString). Older servers report their
+// own ports through the four-letter word conf.
+
 // ErrStandalone means that the server is standalone, and so accepts no observers.
 var ErrStandalone = errors.New("this ZooKeeper is standalone, and does not accept observers")
 
 // AskVoters returns the voting servers of an ensemble. For ZooKeeper 3.4, o.Servers should list all of them.
 func AskVoters(ctx context.Context, o zkclient.Options) (Voters, error) {
 	o.DialTimeout, o.CallTimeout = confDialTimeout, confTimeout
-	var known answer
+	var merged serverConfig
 	var failed error
 	for _, address := range o.Servers { // one at a time, because each query needs a session
-		a, err := ask(ctx, o, address)
+		a, err := askConfig(ctx, o, address)
 		if errors.Is(err, proto.NoNode) { // ZooKeeper 3.4
 			return askEachServer(ctx, o)
 		}
@@ -36,13 +37,13 @@ func AskVoters(ctx context.Context, o zkclient.Options) (Voters, error) {
 			failed = errors.Join(failed, fmt.Errorf("%s: %w", address, err))
 			continue
 		}
-		if known.merge(a); known.complete() {
+		if merged.merge(a); merged.complete() {
 			break
 		}
 	}
 	switch {
-	case len(known.Servers) > 0:
-		return known.voters(), nil
+	case len(merged.Servers) > 0:
+		return merged.voters(), nil
 	case errors.Is(failed, ErrStandalone): // ZooKeeper 3.4 keeps the empty list that hquorum has left there
 		return askEachServer(ctx, o)
 	}
@@ -55,27 +56,27 @@ const (
 	confTimeout     = 5 * time.Second
 )
 
-// answer is one server's description of the ensemble.
-type answer struct {
+// serverConfig is one server's description of the ensemble.
+type serverConfig struct {
 	Voters
 	host string // the host of the server that answered
 }
 
-func ask(ctx context.Context, o zkclient.Options, address string) (answer, error) {
+func askConfig(ctx context.Context, o zkclient.Options, address string) (serverConfig, error) {
 	o.Servers = []string{address}
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return answer{}, err
+		return serverConfig{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, confTimeout)
 	defer cancel()
 	s, err := zkclient.Connect(ctx, o)
 	if err != nil {
-		return answer{}, err
+		return serverConfig{}, err
 	}
 	defer s.Close()
 	text, _, err := s.Get(ctx, znode.Config, false)
-	a := answer{ParseVoters(string(text)), host}
+	a := serverConfig{ParseVoters(string(text)), host}
 	if err == nil && len(a.Servers) == 0 {
 		err = ErrStandalone
 	}
@@ -83,12 +84,12 @@ func ask(ctx context.Context, o zkclient.Options, address string) (answer, error
 }
 
 // complete reports whether there are servers, and none of them has a wildcard address.
-func (a *answer) complete() bool {
+func (a *serverConfig) complete() bool {
 	return len(a.Servers) > 0 && !slices.ContainsFunc(a.Servers, Server.HasWildcard)
 }
 
 // merge fills in the addresses that a lacks from b. If the numbers of servers differ, b replaces a.
-func (a *answer) merge(b answer) {
+func (a *serverConfig) merge(b serverConfig) {
 	if len(a.Servers) != len(b.Servers) {
 		*a = b
 		return
@@ -101,7 +102,7 @@ func (a *answer) merge(b answer) {
 }
 
 // voters returns the servers. A server that still has a wildcard address must be the one that answered.
-func (a *answer) voters() Voters {
+func (a *serverConfig) voters() Voters {
 	for i, s := range a.Servers {
 		if s.HasWildcard() {
 			a.Servers[i] = s.At(a.host)
@@ -116,7 +117,7 @@ func askEachServer(ctx context.Context, o zkclient.Options) (Voters, error) {
 	for _, address := range o.Servers {
 		one := o
 		one.Servers = []string{address}
-		said, err := AskSettings(ctx, one)
+		settings, err := AskSettings(ctx, one)
 		if err != nil {
 			return all, fmt.Errorf("start the ZooKeeper at %s, because with ZooKeeper 3.4 each server has to "+
 				"report its own ports: %w", address, err)
@@ -125,16 +126,16 @@ func askEachServer(ctx context.Context, o zkclient.Options) (Voters, error) {
 		if err != nil {
 			return all, err
 		}
-		if said["quorumPort"] == "" {
+		if settings["quorumPort"] == "" {
 			return all, fmt.Errorf("%s: %w", address, ErrStandalone)
 		}
 		list := &all.Servers
-		if said["peerType"] == observerPeerType {
+		if settings["peerType"] == observerPeerType {
 			list = &all.Observers
 		}
 		*list = append(*list, Server{
-			ID: said["serverId"], Quorum: net.JoinHostPort(host, said["quorumPort"]),
-			Election: net.JoinHostPort(host, said["electionPort"]),
+			ID: settings["serverId"], Quorum: net.JoinHostPort(host, settings["quorumPort"]),
+			Election: net.JoinHostPort(host, settings["electionPort"]),
 		})
 	}
 	return all, nil
@@ -158,13 +159,13 @@ func AskSettings(ctx context.Context, o zkclient.Options) (map[string]string, er
 	if err != nil {
 		return nil, err
 	}
-	said := map[string]string{"maxSessionTimeout": strconv.FormatInt(s.Timeout().Milliseconds(), 10)}
+	settings := map[string]string{"maxSessionTimeout": strconv.FormatInt(s.Timeout().Milliseconds(), 10)}
 	for line := range strings.Lines(text) {
 		if key, value, is := strings.Cut(strings.TrimSpace(line), "="); is {
-			said[key] = value
+			settings[key] = value
 		}
 	}
-	return said, nil
+	return settings, nil
 }
 
 // AnsweredWords returns those of the four-letter words that a server answers.

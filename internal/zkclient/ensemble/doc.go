@@ -1,3 +1,3 @@
-// Package ensemble tracks the servers of a ZooKeeper ensemble. It finds the leader, and detects which servers
-// have stopped.
+// Package ensemble tracks the servers of a ZooKeeper ensemble. It reads their configuration, finds the leader and logs
+// in to its quorum port, and detects which servers have stopped.
 package ensemble

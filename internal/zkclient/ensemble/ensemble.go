@@ -21,15 +21,15 @@ type Dialer interface {
 type Ensemble struct {
 	dialer Dialer
 
-	mu       sync.Mutex
-	voters   Voters
-	leader   Server
-	listened map[string]bool // the servers that have accepted a connection, by Server.Election
+	mu          sync.Mutex // guards the fields below
+	voters      Voters
+	leader      Server          // zero until Dial first succeeds
+	seenRunning map[string]bool // the servers that have accepted a connection, by Server.Election
 }
 
 // New returns an Ensemble with the voters v. dialer connects to their quorum ports.
 func New(v Voters, dialer Dialer) *Ensemble {
-	return &Ensemble{dialer: dialer, voters: v, listened: map[string]bool{}}
+	return &Ensemble{dialer: dialer, voters: v, seenRunning: map[string]bool{}}
 }
 
 // Voters returns the voting servers.
@@ -67,8 +67,8 @@ const (
 	newLeaderTimeout = 300 * time.Millisecond
 )
 
-// dialed is the result of one attempt to connect.
-type dialed struct {
+// dialResult is the result of one attempt to connect.
+type dialResult struct {
 	server Server
 	conn   net.Conn
 	err    error
@@ -81,17 +81,17 @@ func (e *Ensemble) Dial(ctx context.Context) (net.Conn, error) {
 	limited, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	servers, former := e.Voters().Servers, e.Leader()
-	answers := make(chan dialed)
+	results := make(chan dialResult)
 	for _, s := range servers {
 		go func() {
 			conn, err := e.dialer.DialContext(limited, "tcp", s.Quorum)
-			answers <- dialed{s, conn, err}
+			results <- dialResult{s, conn, err}
 		}()
 	}
-	var found dialed
+	var found dialResult
 	var refused error
 	for range servers { // also collect the late results, to close their connections
-		switch d := <-answers; {
+		switch d := <-results; {
 		case d.err != nil:
 			refused = errors.Join(refused, d.err)
 		case found.conn == nil:
@@ -111,7 +111,7 @@ func (e *Ensemble) Dial(ctx context.Context) (net.Conn, error) {
 	if found.conn == nil {
 		return nil, errors.Join(ErrNoLeader, refused)
 	}
-	e.Look(ctx) // record which servers run, so that Look can later see them stop
+	e.Look(ctx) // record which servers run, so that a later probe can see them stop
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.leader = found.server

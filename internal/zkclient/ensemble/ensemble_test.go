@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/access"
 )
 
-func TestParse(t *testing.T) {
+func TestParseVotersSkipsObserversAndMalformedLines(t *testing.T) {
 	got := ParseVoters(`# zoo.cfg
 clientPort=2181
 server.10=zk10:2888:3888
@@ -27,7 +27,8 @@ server.6=zk6
 server.7=a.zk7:2888:3888|b.zk7:2888:3888:observer
 version=100000000`)
 	want := []Server{
-		{"2", "zk2:2888", "zk2:3889"}, {"3", "[fd00::3]:2888", "[fd00::3]:3888"}, {"5", "a.zk5:2888", "a.zk5:3888"}, {"10", "zk10:2888", "zk10:3888"},
+		{"2", "zk2:2888", "zk2:3889"}, {"3", "[fd00::3]:2888", "[fd00::3]:3888"}, {"5", "a.zk5:2888", "a.zk5:3888"},
+		{"10", "zk10:2888", "zk10:3888"},
 	}
 	if !slices.Equal(got.Servers, want) {
 		t.Errorf("%+v, want %+v", got, want)
@@ -40,7 +41,7 @@ version=100000000`)
 	}
 }
 
-func TestQuorum(t *testing.T) {
+func TestQuorumCountsServersWeightsAndGroups(t *testing.T) {
 	const five = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n"
 	for _, c := range []struct {
 		config, servers string
@@ -48,12 +49,14 @@ func TestQuorum(t *testing.T) {
 	}{
 		{five, "1 2 3", true}, {five, "4 5", false}, {"server.1=a:1:2", "1", true}, {"server.1=a:1:2", "", false},
 		{five + "weight.1=3\ngroup.1=1:2:3:4:5", "1 5", true}, {five + "weight.1=3\ngroup.1=1:2:3:4:5", "2 3 4", false},
-		{five + "group.1=1:2:3\ngroup.2=4\ngroup.3=5", "4 5", true}, {five + "group.1=1:2:3\ngroup.2=4\ngroup.3=5", "1 2 3", false},
-		{five + "group.1=1:2:3\ngroup.2=4:5\nweight.4=0\nweight.5=0", "1 2", true}, // a group without weight does not count
+		{five + "group.1=1:2:3\ngroup.2=4\ngroup.3=5", "4 5", true},
+		{five + "group.1=1:2:3\ngroup.2=4\ngroup.3=5", "1 2 3", false},
+		{five + "group.1=1:2:3\ngroup.2=4:5\nweight.4=0\nweight.5=0", "1 2", true}, // a weightless group is ignored
 	} {
 		v := ParseVoters(c.config)
 		for _, v := range []Voters{v, ParseVoters(v.String())} {
-			if got := v.Quorum(func(s Server) bool { return slices.Contains(strings.Fields(c.servers), s.ID) }); got != c.want {
+			got := v.Quorum(func(s Server) bool { return slices.Contains(strings.Fields(c.servers), s.ID) })
+			if got != c.want {
 				t.Errorf("%s are a quorum of\n%s: %v", c.servers, v, got)
 			}
 		}
@@ -61,7 +64,7 @@ func TestQuorum(t *testing.T) {
 }
 
 // A server may have a wildcard address in its own line.
-func TestUpdate(t *testing.T) {
+func TestUpdateKeepsTheKnownAddressForAWildcard(t *testing.T) {
 	e := New(ParseVoters("server.1=a:1:2\nserver.2=b:1:2"), nil)
 	e.leader = e.voters.Servers[0]
 	e.Update("server.1=0.0.0.0:1:2\nserver.2=b:1:2\nserver.3=c:1:2")
@@ -84,7 +87,7 @@ func listen(t *testing.T) (l net.Listener, address string) {
 }
 
 // A former leader that hangs still accepts connections. Dial prefers another server that accepts.
-func TestDialLeavesWhoHangs(t *testing.T) {
+func TestDialPrefersANewLeaderToAHungOne(t *testing.T) {
 	_, hangs := listen(t)
 	leads, later := listen(t)
 	leads.Close()
@@ -107,7 +110,7 @@ func TestDialLeavesWhoHangs(t *testing.T) {
 	}
 }
 
-func TestNobodyLeads(t *testing.T) {
+func TestDialFailsWithoutALeader(t *testing.T) {
 	l, gone := listen(t)
 	l.Close()
 	e := New(Voters{Servers: []Server{{"1", gone, gone}}}, &net.Dialer{})
@@ -117,7 +120,7 @@ func TestNobodyLeads(t *testing.T) {
 }
 
 // A port that refuses connections shows that a server has stopped only if it accepted some before.
-func TestLook(t *testing.T) {
+func TestServerCountsAsStoppedOnlyAfterItHasRun(t *testing.T) {
 	_, runs := listen(t)
 	stops, stopped := listen(t)
 	l, refuses := listen(t)
@@ -135,7 +138,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-func TestRunning(t *testing.T) {
+func TestRunningListsOnlyListeningServers(t *testing.T) {
 	_, runs := listen(t)
 	l, stopped := listen(t)
 	l.Close()

@@ -1,5 +1,3 @@
-// Package login authenticates to the servers of a ZooKeeper ensemble in the way they authenticate to each other
-// (quorum.auth.enableSasl).
 package ensemble
 
 import (
@@ -13,10 +11,13 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/jute"
 )
 
+// This file authenticates to the servers of an ensemble in the way they authenticate to each other
+// (quorum.auth.enableSasl).
+
 // errLoginRefused means that a server has rejected the login.
 var errLoginRefused = errors.New("the ensemble refuses the login (SASL) of its members")
 
-// LoginDialer is an ensemble.Dialer that logs in on each connection.
+// LoginDialer is a Dialer that logs in on each connection.
 type LoginDialer struct {
 	Dialer
 	// Begin starts a SASL exchange with the server on host.
@@ -26,7 +27,7 @@ type LoginDialer struct {
 // loginTimeout limits how long the server may take over a login.
 const loginTimeout = 15 * time.Second
 
-// DialContext implements ensemble.Dialer.
+// DialContext implements Dialer.
 func (d LoginDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := d.Dialer.DialContext(ctx, network, address)
 	if err != nil {

@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
+// This file detects which of a ZooKeeper's servers run. It connects to the election ports of an ensemble, and sends
+// srvr to a standalone server.
+
 // State is the observed state of a server.
 type State int
 
@@ -26,7 +29,7 @@ const (
 	Stopped
 )
 
-// Sight is the result of Look for one server.
+// Sight is the result of probing one server.
 type Sight struct {
 	Server
 	State State
@@ -34,18 +37,18 @@ type Sight struct {
 	Err error
 }
 
-// lookTimeout is how long a server may take to accept a connection. It is short because the kernel accepts for
-// the server.
-const lookTimeout = 100 * time.Millisecond
+// probeTimeout is how long a server may take to accept a connection. It is short because the kernel accepts connections
+// without waiting for the process.
+const probeTimeout = 100 * time.Millisecond
 
-// Look probes the election port of each server, and returns their states.
+// Look connects to the election port of each server, and returns their states.
 func (e *Ensemble) Look(ctx context.Context) []Sight {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	return e.look(ctx)
+	return e.probe(ctx)
 }
 
-func (e *Ensemble) look(ctx context.Context) []Sight {
+func (e *Ensemble) probe(ctx context.Context) []Sight {
 	servers := e.Voters().Servers
 	all := make([]Sight, len(servers))
 	var running sync.WaitGroup
@@ -68,15 +71,15 @@ func (e *Ensemble) stateOf(s Server, err error) State {
 	defer e.mu.Unlock()
 	switch {
 	case err == nil:
-		e.listened[s.Election] = true
+		e.seenRunning[s.Election] = true
 		return Runs
-	case e.listened[s.Election] && errors.Is(err, syscall.ECONNREFUSED):
+	case e.seenRunning[s.Election] && errors.Is(err, syscall.ECONNREFUSED):
 		return Stopped
 	}
 	return Unknown
 }
 
-// Sighting says which servers of a former ZooKeeper run.
+// Sighting lists the servers of a former ZooKeeper that run.
 type Sighting struct {
 	// Running names the servers that run.
 	Running []string
@@ -87,14 +90,15 @@ type Sighting struct {
 // formerTimeout is how long a former server may take to answer. Its name may have to be resolved first.
 const formerTimeout = time.Second
 
-// Former looks for the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of a
-// standalone server, which is asked with the TLS of via. A server that does not answer in time is not seen.
+// Former probes the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of a
+// standalone server, which is reached with the TLS settings of via. A server that does not respond in time counts as
+// not running.
 func Former(ctx context.Context, servers string, via access.Access) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
 	voters := ParseVoters(servers)
 	if len(voters.Servers) > 0 {
-		return voters.Sighting(New(voters, nil).look(ctx))
+		return voters.Sighting(New(voters, nil).probe(ctx))
 	}
 	if servers != "" && servesAt(ctx, servers, via) {
 		return Sighting{[]string{servers}, true}
@@ -102,12 +106,12 @@ func Former(ctx context.Context, servers string, via access.Access) Sighting {
 	return Sighting{}
 }
 
-// Running returns the names of the servers that Former sees without TLS.
+// Running returns the names of the former ZooKeeper's servers that run. It does not use TLS.
 func Running(ctx context.Context, servers string) []string {
 	return Former(ctx, servers, access.Access{}).Running
 }
 
-// Sighting summarizes the result of a Look.
+// Sighting reports which of the probed servers run, and whether they form a majority.
 func (v Voters) Sighting(all []Sight) (seen Sighting) {
 	runs := map[Server]bool{}
 	for _, s := range all {
@@ -125,6 +129,6 @@ func servesAt(ctx context.Context, address string, via access.Access) bool {
 	if err != nil {
 		return false
 	}
-	said, _ := zkclient.Ask(ctx, socket, "srvr") // every ZooKeeper allows this word
-	return strings.HasPrefix(said, "Zookeeper version:") && !strings.Contains(said, "hquorum")
+	response, _ := zkclient.Ask(ctx, socket, "srvr") // every ZooKeeper allows this word
+	return strings.HasPrefix(response, "Zookeeper version:") && !strings.Contains(response, "hquorum")
 }

@@ -37,7 +37,7 @@ func (s Server) HasWildcard() bool {
 
 // At returns a copy of s with the given host in both addresses.
 func (s Server) At(host string) Server {
-	_, quorum, _ := net.SplitHostPort(s.Quorum) // Parse produces valid addresses
+	_, quorum, _ := net.SplitHostPort(s.Quorum) // ParseVoters produces valid addresses
 	_, election, _ := net.SplitHostPort(s.Election)
 	s.Quorum, s.Election = net.JoinHostPort(host, quorum), net.JoinHostPort(host, election)
 	return s
@@ -119,7 +119,9 @@ func ParseVoters(config string) Voters {
 		}
 		v.Groups = append(v.Groups, group)
 	}
-	slices.SortFunc(v.Servers, func(a, b Server) int { return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(v.Servers, func(a, b Server) int {
+		return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID))
+	})
 	return v
 }
 

@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file implements the learner's side of ZooKeeper's quorum protocol: the handshake, the synchronization with the
+// leader, and the stream of committed transactions.
+
 const (
 	// readTimeout is how long the leader may be silent. It sends a ping twice per tick.
 	readTimeout     = 15 * time.Second
@@ -27,8 +30,8 @@ const (
 // ErrAhead means that the ensemble does not know the zxid that was passed to Join. Join again from 0.
 var ErrAhead = errors.New("the ensemble does not know the last transaction of the copy")
 
-// ErrNoGreeting means that the leader ended the connection before its greeting. It may require TLS or a login
-// from the ensemble's members.
+// ErrNoGreeting means that the leader closed the connection during the handshake. It may require TLS or a login from
+// the ensemble's members.
 var ErrNoGreeting = errors.New("the leader ends the connection at once")
 
 // ErrChanged is returned by Next after the ensemble's configuration has changed. Join again.
@@ -36,14 +39,14 @@ var ErrChanged = errors.New("the ensemble's configuration has changed")
 
 // Observer is a connection to the leader.
 type Observer struct {
-	conn     net.Conn
-	in       *jute.Reader
-	epoch    znode.Zxid // the first zxid of the leader's epoch
-	config   string     // see Config
-	changed  bool       // the configuration has changed since Join
-	asking   asking
-	proposed []*datatree.Txn // proposed, but not committed yet
-	waiting  []*datatree.Txn // committed, but not yet returned by Next
+	conn          net.Conn
+	in            *jute.Reader
+	epoch         znode.Zxid // the first zxid of the leader's epoch
+	config        string     // see Config
+	configChanged bool       // the configuration has changed since Join
+	queries       leaderQueries
+	proposed      []*datatree.Txn // proposed, but not committed yet
+	committed     []*datatree.Txn // committed, but not yet returned by Next
 }
 
 // Join joins the ensemble whose leader is at the other end of conn. last is the caller's last transaction, or 0
@@ -66,7 +69,7 @@ func (o *Observer) Config() string { return o.config }
 func (o *Observer) Close() error { return o.conn.Close() }
 
 func (o *Observer) join(last znode.Zxid) (*datatree.Tree, error) {
-	p, err := o.introduce(last)
+	p, err := o.handshake(last)
 	if err != nil {
 		return nil, err
 	}
@@ -95,19 +98,19 @@ func (o *Observer) join(last znode.Zxid) (*datatree.Tree, error) {
 	}
 	// The tree may contain some of the changes that were committed while it was sent. All of those have arrived
 	// by now: ZooKeeper 3.4 sends them after kindNewLeader.
-	for _, txn := range o.waiting {
+	for _, txn := range o.committed {
 		t.Apply(txn)
 	}
-	o.waiting = nil
+	o.committed = nil
 	return t, nil
 }
 
-// introduce performs the handshake, and returns the packet that says how to synchronize with the leader.
-func (o *Observer) introduce(last znode.Zxid) (packet, error) {
+// handshake exchanges epochs with the leader, and returns the packet that starts the synchronization.
+func (o *Observer) handshake(last znode.Zxid) (packet, error) {
 	const counter = 1<<32 - 1
-	known := last &^ counter // claiming a higher epoch than a leader has announced would raise the ensemble's
+	lastEpoch := last &^ counter // the epoch of last; claiming one that no leader announced would raise the ensemble's
 	info := jute.AppendLong(jute.AppendInt(jute.AppendLong(nil, serverID), protocolVersion), 0)
-	if err := o.write(packet{kindObserverInfo, known, info}); err != nil {
+	if err := o.write(packet{kindObserverInfo, lastEpoch, info}); err != nil {
 		return packet{}, err
 	}
 	p, err := o.read()
@@ -116,13 +119,13 @@ func (o *Observer) introduce(last znode.Zxid) (packet, error) {
 		return packet{}, fmt.Errorf("%w: %w", ErrNoGreeting, err)
 	case p.kind != kindLeaderInfo:
 		return packet{}, unexpected(p)
-	case p.zxid < known:
-		return packet{}, fmt.Errorf("%w: its epoch is %d, and was %d", ErrAhead, p.zxid>>32, known>>32)
+	case p.zxid < lastEpoch:
+		return packet{}, fmt.Errorf("%w: its epoch is %d, and was %d", ErrAhead, p.zxid>>32, lastEpoch>>32)
 	}
 	o.epoch = p.zxid
 	former := int32(-1)
-	if known < o.epoch {
-		former = int32(known >> 32)
+	if lastEpoch < o.epoch {
+		former = int32(lastEpoch >> 32)
 	}
 	if err := o.write(packet{kindAckEpoch, last, jute.AppendInt(nil, former)}); err != nil {
 		return packet{}, err
@@ -149,8 +152,8 @@ func (o *Observer) readTree(zxid znode.Zxid) (*datatree.Tree, error) {
 
 // Next returns the next transaction as soon as it is committed.
 func (o *Observer) Next() (*datatree.Txn, error) {
-	for len(o.waiting) == 0 {
-		if o.changed {
+	for len(o.committed) == 0 {
+		if o.configChanged {
 			return nil, ErrChanged
 		}
 		p, err := o.read()
@@ -161,8 +164,8 @@ func (o *Observer) Next() (*datatree.Txn, error) {
 			return nil, err
 		}
 	}
-	txn := o.waiting[0]
-	o.waiting[0], o.waiting = nil, o.waiting[1:]
+	txn := o.committed[0]
+	o.committed[0], o.committed = nil, o.committed[1:]
 	return txn, nil
 }
 
@@ -172,7 +175,7 @@ func (o *Observer) handle(p packet) error {
 	case kindPing:
 		return o.write(packet{kindPing, p.zxid, []byte{}}) // no sessions to report
 	case kindRevalidate:
-		o.asking.answered()
+		o.queries.recordAnswer()
 	case kindNewLeader:
 		o.config = string(p.data)
 		return o.write(packet{kindAck, p.zxid, nil})
@@ -182,26 +185,26 @@ func (o *Observer) handle(p packet) error {
 		if len(o.proposed) == 0 || o.proposed[0].Zxid != p.zxid {
 			return fmt.Errorf("%w: 0x%x was committed without being proposed", datatree.ErrDamaged, int64(p.zxid))
 		}
-		o.waiting, o.proposed = append(o.waiting, o.proposed[0]), o.proposed[1:]
-		o.changed = o.changed || p.kind == kindCommitAndActivate
+		o.committed, o.proposed = append(o.committed, o.proposed[0]), o.proposed[1:]
+		o.configChanged = o.configChanged || p.kind == kindCommitAndActivate
 		return nil
 	case kindInformAndActivate:
-		o.changed = true
+		o.configChanged = true
 		suggested := min(8, len(p.data)) // skip the id of the suggested leader
-		return o.take(&o.waiting, p.data[suggested:])
+		return o.decodeInto(&o.committed, p.data[suggested:])
 	case kindInform:
-		return o.take(&o.waiting, p.data)
+		return o.decodeInto(&o.committed, p.data)
 	case kindProposal:
-		return o.take(&o.proposed, p.data)
+		return o.decodeInto(&o.proposed, p.data)
 	}
 	return nil
 }
 
-func (o *Observer) take(to *[]*datatree.Txn, data []byte) error {
+func (o *Observer) decodeInto(to *[]*datatree.Txn, data []byte) error {
 	txn, err := datatree.Decode(data)
 	if err == nil {
 		*to = append(*to, txn)
-		o.asking.committed(txn)
+		o.queries.recordCommit(txn)
 	}
 	return err
 }

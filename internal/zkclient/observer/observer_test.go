@@ -52,12 +52,14 @@ func txn(zxid int64) []byte {
 }
 
 // A transaction that was proposed during the join is delivered when it is committed.
-func TestDifference(t *testing.T) {
+func TestDiffDeliversProposalsOnceCommitted(t *testing.T) {
 	o, tree, err := Join(leader(t,
 		packet{kindDiff, 7<<32 | 9, nil},
-		packet{kindProposal, 7<<32 | 8, txn(7<<32 | 8)}, packet{kindProposal, 7<<32 | 9, txn(7<<32 | 9)}, packet{kindCommit, 7<<32 | 8, nil},
+		packet{kindProposal, 7<<32 | 8, txn(7<<32 | 8)}, packet{kindProposal, 7<<32 | 9, txn(7<<32 | 9)},
+		packet{kindCommit, 7<<32 | 8, nil},
 		packet{kindNewLeader, 7 << 32, nil}, packet{kindUpToDate, -1, nil}, packet{kindPing, 7<<32 | 9, nil},
-		packet{kindCommit, 7<<32 | 9, nil}, packet{kindInformAndActivate, 7<<32 | 10, append(make([]byte, 8), txn(7<<32|10)...)},
+		packet{kindCommit, 7<<32 | 9, nil},
+		packet{kindInformAndActivate, 7<<32 | 10, append(make([]byte, 8), txn(7<<32|10)...)},
 	), 7<<32|7)
 	if err != nil || tree != nil {
 		t.Fatal(tree, err)
@@ -72,8 +74,9 @@ func TestDifference(t *testing.T) {
 	}
 }
 
-func TestNeverProposed(t *testing.T) {
-	o, _, err := Join(leader(t, packet{kindDiff, 7 << 32, nil}, packet{kindUpToDate, -1, nil}, packet{kindCommit, 7<<32 | 1, nil}), 7<<32)
+func TestCommitWithoutProposalIsDamage(t *testing.T) {
+	o, _, err := Join(leader(t, packet{kindDiff, 7 << 32, nil}, packet{kindUpToDate, -1, nil},
+		packet{kindCommit, 7<<32 | 1, nil}), 7<<32)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,11 +86,14 @@ func TestNeverProposed(t *testing.T) {
 }
 
 // Answers holds the times of the questions, and ignores transactions that Ask did not request.
-func TestAsk(t *testing.T) {
-	made := jute.AppendInt(jute.AppendInt(jute.AppendLong(jute.AppendLong(jute.AppendInt(jute.AppendLong(nil, nobody), 1), 7<<32|2), 5), int32(proto.OpError)), -112)
+func TestAskRecordsOnlyAnswersToItsOwnQueries(t *testing.T) {
+	header := jute.AppendLong(jute.AppendLong(jute.AppendInt(jute.AppendLong(nil, noSession), 1), 7<<32|2), 5)
+	made := jute.AppendInt(jute.AppendInt(header, int32(proto.OpError)), -112)
 	o, _, err := Join(leader(t,
-		packet{kindDiff, 7 << 32, nil}, packet{kindNewLeader, 7 << 32, []byte("server.1=a:1:2")}, packet{kindUpToDate, -1, nil},
-		packet{kindInform, 7<<32 | 1, txn(7<<32 | 1)}, packet{kindInform, 7<<32 | 2, made}, packet{kindRevalidate, 0, make([]byte, 9)}, packet{kindInform, 7<<32 | 3, txn(7<<32 | 3)},
+		packet{kindDiff, 7 << 32, nil}, packet{kindNewLeader, 7 << 32, []byte("server.1=a:1:2")},
+		packet{kindUpToDate, -1, nil},
+		packet{kindInform, 7<<32 | 1, txn(7<<32 | 1)}, packet{kindInform, 7<<32 | 2, made},
+		packet{kindRevalidate, 0, make([]byte, 9)}, packet{kindInform, 7<<32 | 3, txn(7<<32 | 3)},
 	), 7<<32)
 	if err != nil || o.Config() != "server.1=a:1:2" {
 		t.Fatal(o.Config(), err)
@@ -103,7 +109,8 @@ func TestAsk(t *testing.T) {
 		}
 		got := o.Answers()
 		for _, times := range [][2]time.Time{{got.Led, want.Led}, {got.Answered, want.Answered}} {
-			if times[0].IsZero() != times[1].IsZero() || !times[0].IsZero() && (times[0].Before(before) || times[0].After(asked)) {
+			if times[0].IsZero() != times[1].IsZero() ||
+				!times[0].IsZero() && (times[0].Before(before) || times[0].After(asked)) {
 				t.Errorf("%+v, want %+v", got, want)
 			}
 		}
