@@ -1,4 +1,5 @@
-// Package apitest has the cluster that the tests of package api ask about, both there and in test/compat/openapi.
+// Package apitest provides the HBase cluster that the tests of package api query, both there and in
+// test/compat/openapi.
 package apitest
 
 import (
@@ -19,10 +20,11 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
-// Start is when the quorum began.
+// Start is the time at which the quorum started.
 var Start = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 
-// ErrGone is why the quorum goes away, ErrSilent why it does not tell what its clients do.
+// ErrGone is the error of a quorum that has become unreachable. ErrSilent is the error of one that does not report on
+// its clients.
 var (
 	ErrGone   = errors.New("it hung up")
 	ErrSilent = fmt.Errorf("%w: say 4lw.commands.whitelist=*", hbasemodel.ErrNotTold)
@@ -33,7 +35,7 @@ func About(servers ...string) hbasemodel.About {
 	return hbasemodel.About{Kind: "hquorum", Version: "1.0", Servers: servers}
 }
 
-// NewQuorum is one whose changes are a millisecond apart.
+// NewQuorum returns a quorum whose changes are a millisecond apart.
 func NewQuorum() *sourcetest.Quorum {
 	var changes atomic.Int64
 	q := sourcetest.NewQuorum(func() time.Time { return Start.Add(time.Duration(changes.Add(1)) * time.Millisecond) })
@@ -55,7 +57,7 @@ func Server(host string, start int64) payload.ServerName {
 	return payload.ServerName{Host: host, Port: 16020, StartCode: start}
 }
 
-// The masters and region servers of Furnished.
+// The masters and region servers of the sample cluster.
 var (
 	Active = payload.ServerName{Host: "m1", Port: 16000, StartCode: 1700000000001}
 	Backup = payload.ServerName{Host: "m2", Port: 16000, StartCode: 1700000000002}
@@ -64,8 +66,7 @@ var (
 	Dead   = Server("rs3", 1700000000005)
 )
 
-// Furnished is a quorum with a cluster under /hbase that has some of everything, and
-// another one that is hardly there.
+// Furnished returns a quorum with two clusters: one under /hbase that has every kind of znode, and a minimal one.
 func Furnished() *sourcetest.Quorum {
 	q := NewQuorum()
 	version := &payload.VersionInfo{Version: "2.2.3"}
@@ -124,7 +125,7 @@ func Furnished() *sourcetest.Quorum {
 	return q
 }
 
-// Watched follows a quorum until the test ends, and is back when it has been seen.
+// Watched monitors a quorum until the test ends. It returns once the monitor is watching.
 func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Monitor {
 	t.Helper()
 	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
@@ -136,7 +137,7 @@ func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Mon
 	return l
 }
 
-// Reach waits until something holds.
+// Reach waits until holds returns true. It checks again after each change in the monitor.
 func Reach(t testing.TB, l *monitor.Monitor, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -148,7 +149,7 @@ func Reach(t testing.TB, l *monitor.Monitor, holds func() bool) {
 	}
 }
 
-// Ask asks h as a client would.
+// Ask sends a GET request to h. header alternates names and values.
 func Ask(h http.Handler, target string, header ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(http.MethodGet, target, nil)
 	for i := 0; i < len(header); i += 2 {
@@ -159,7 +160,8 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 	return w
 }
 
-// Looking follows a Furnished cluster in which meta holds hbase:meta and master is active, and makes look-ups there.
+// Looking monitors the sample cluster with region lookups enabled. The server meta holds hbase:meta, and master is the
+// active master.
 func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Monitor {
 	t.Helper()
 	q := Furnished()

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Dir is where downloads, class paths and built binaries are kept: os.UserCacheDir()/hquorum, or the
-// directory named by the environment variable HQUORUM_CACHE.
+// Dir returns the directory for downloads, class paths and built binaries: os.UserCacheDir()/hquorum, or the directory
+// named by the environment variable HQUORUM_CACHE.
 func Dir() (string, error) {
 	dir := os.Getenv("HQUORUM_CACHE")
 	if dir == "" {
@@ -22,8 +22,8 @@ func Dir() (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// TryLock takes an exclusive lock on path without waiting: release is nil if somebody else has the lock.
-// The lock ends with the process, so a killed one leaves none.
+// TryLock takes an exclusive lock on path without waiting. release is nil if the lock is already held. The lock ends
+// with the process, so a killed process leaves no stale lock.
 func TryLock(path string) (release func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ func Start(t *testing.T, options ...grpc.ServerOption) *Etcd {
 	return e
 }
 
-// Endpoint is host:port of the client port.
+// Endpoint returns the client address, as host:port.
 func (e *Etcd) Endpoint() string { return e.listener.Addr().String() }
 
 // Kill does to the clients what kill -9 would: it closes the port and all connections without notice.

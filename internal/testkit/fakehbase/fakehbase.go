@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
-// Test is what a testing.TB has, and others may have.
+// Test is the part of testing.TB that this package needs, so that other types can stand in for it.
 type Test interface {
 	Helper()
 	Cleanup(func())
@@ -26,21 +26,21 @@ type Test interface {
 	Fatal(...any)
 }
 
-// HBase is a cluster's servers. Regions and tables may be changed between questions.
+// HBase is a cluster's servers. Its regions and tables may be changed between calls.
 type HBase struct {
-	// Meta has hbase:meta, Master is in office.
+	// Meta is the region server of hbase:meta, and Master is the active master.
 	Meta, Master payload.ServerName
 
-	mu      sync.Mutex
-	metaAt  payload.ServerName
-	regions []Region
-	tables  []hbaserpc.TableSchema
-	states  map[payload.TableName]payload.TableState
-	scans   int
-	asked   int
-	before  func(*hbaserpc.ScanRequest) error
-	paged   int
-	closed  int
+	mu             sync.Mutex
+	metaAt         payload.ServerName
+	regions        []Region
+	tables         []hbaserpc.TableSchema
+	states         map[payload.TableName]payload.TableState
+	scans          int
+	masterCalls    int
+	beforeScan     func(*hbaserpc.ScanRequest) error
+	pageRows       int
+	closedScanners int
 }
 
 // New returns an HBase without servers and tables.
@@ -66,7 +66,7 @@ func serve(t Test, newServer func(payload.ServerName) *hbaserpc.Server) payload.
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := payload.ServerName{Host: "127.0.0.1", Port: uint16(l.Addr().(*net.TCPAddr).Port), StartCode: someTime}
+	name := payload.ServerName{Host: "127.0.0.1", Port: uint16(l.Addr().(*net.TCPAddr).Port), StartCode: defaultTime}
 	server := newServer(name)
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
@@ -79,7 +79,7 @@ func serve(t Test, newServer func(payload.ServerName) *hbaserpc.Server) payload.
 	return name
 }
 
-// Set makes these all regions and tables; tables are enabled.
+// Set replaces all regions and tables. Tables are enabled by default.
 func (h *HBase) Set(regions []Region, tables []hbaserpc.TableSchema) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -96,17 +96,19 @@ func (h *HBase) SetState(table payload.TableName, state payload.TableState) {
 	h.states[table] = state
 }
 
-// Asked counts the scans of hbase:meta, and the questions to the master.
+// Asked returns the number of scans of hbase:meta, and of calls to the master about tables.
 func (h *HBase) Asked() (scans, questions int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.scans, h.asked
+	return h.scans, h.masterCalls
 }
 
-func (h *HBase) names(context.Context, *hbaserpc.Call, *hbaserpc.GetTableNamesRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+func (h *HBase) names(
+	context.Context, *hbaserpc.Call, *hbaserpc.GetTableNamesRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked++
+	h.masterCalls++
 	out := &hbaserpc.GetTableNamesResponse{}
 	for _, s := range h.tables {
 		out.Tables = append(out.Tables, s.Table)
@@ -114,10 +116,12 @@ func (h *HBase) names(context.Context, *hbaserpc.Call, *hbaserpc.GetTableNamesRe
 	return out, nil, nil
 }
 
-func (h *HBase) describe(_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetTableDescriptorsRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+func (h *HBase) describe(
+	_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetTableDescriptorsRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked++
+	h.masterCalls++
 	out := &hbaserpc.GetTableDescriptorsResponse{}
 	for _, s := range h.tables {
 		if len(in.Tables) == 0 || slices.Contains(in.Tables, s.Table) {
@@ -127,18 +131,20 @@ func (h *HBase) describe(_ context.Context, _ *hbaserpc.Call, in *hbaserpc.GetTa
 	return out, nil, nil
 }
 
-func (h *HBase) state(_ context.Context, _ *hbaserpc.Call, in *hbaserpc.TableRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+func (h *HBase) state(
+	_ context.Context, _ *hbaserpc.Call, in *hbaserpc.TableRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked++
+	h.masterCalls++
 	return &hbaserpc.GetTableStateResponse{State: h.states[in.Table]}, nil, nil
 }
 
-// Listener takes connections at an address and says nothing, or takes none if it is
-// refused, until the test ends. It plays servers that are silent or dead.
+// Listener simulates a hung server, which accepts connections until the test ends but never responds. If refused is
+// true, it simulates a dead server, whose port refuses connections.
 func Listener(t Test, refused bool) payload.ServerName {
 	t.Helper()
-	port, err := porttest.Free() // the kernel would give a port that it has chosen to the next listener
+	port, err := porttest.Free() // the kernel might give a port that it chose itself to the next listener
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,6 +156,6 @@ func Listener(t Test, refused bool) payload.ServerName {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = l.Close() }) // what it took is in the backlog, and ends with it
+	t.Cleanup(func() { _ = l.Close() }) // this also ends the connections in the backlog
 	return name
 }

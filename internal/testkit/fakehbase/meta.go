@@ -27,21 +27,27 @@ type Region struct {
 	Leftover   bool               // the row has no regioninfo
 }
 
-const someTime = 1772359200000
+const defaultTime = 1772359200000
 
 // name returns the region's name. By default, the encoded name is derived from the ID, or else from the start key.
 func (r Region) name() string {
 	encoded := cmp.Or(r.ID, int64(binary.BigEndian.Uint32(append([]byte(r.Start), 0, 0, 0, 0))))
 	suffix := cmp.Or(r.Encoded, fmt.Sprintf("%032x", encoded))
-	return fmt.Sprintf("%s,%s,%d.%s.", r.Table, r.Start, cmp.Or(r.ID, someTime), suffix)
+	return fmt.Sprintf("%s,%s,%d.%s.", r.Table, r.Start, cmp.Or(r.ID, defaultTime), suffix)
 }
 
 // Cells returns the cells of the row.
 func (r Region) Cells() []hbaserpc.Cell {
 	cell := func(family, qualifier string, value []byte) hbaserpc.Cell {
-		return hbaserpc.Cell{Row: []byte(r.name()), Family: []byte(family), Qualifier: []byte(qualifier), Type: hbaserpc.CellPut, Value: value}
+		return hbaserpc.Cell{
+			Row: []byte(r.name()), Family: []byte(family), Qualifier: []byte(qualifier), Type: hbaserpc.CellPut,
+			Value: value,
+		}
 	}
-	info := hbaserpc.RegionInfo{ID: cmp.Or(r.ID, someTime), Table: r.Table, Start: []byte(r.Start), End: []byte(r.End), Split: r.Split, Offline: r.Split}
+	info := hbaserpc.RegionInfo{
+		ID: cmp.Or(r.ID, defaultTime), Table: r.Table, Start: []byte(r.Start), End: []byte(r.End), Split: r.Split,
+		Offline: r.Split,
+	}
 	value := info.Append([]byte("PBUF"))
 	if r.Broken {
 		value = value[1:]
@@ -66,27 +72,29 @@ func (r Region) Cells() []hbaserpc.Cell {
 func (h *HBase) Before(f func(*hbaserpc.ScanRequest) error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.before = f
+	h.beforeScan = f
 }
 
 // Page sets the number of rows in each answer of hbase:meta. 0 means all rows.
 func (h *HBase) Page(rows int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.paged = rows
+	h.pageRows = rows
 }
 
 // Closed returns the number of scanners of hbase:meta that were closed before their end.
 func (h *HBase) Closed() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.closed
+	return h.closedScanners
 }
 
-func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRequest) (hbaserpc.Message, []hbaserpc.Cell, error) {
+func (h *HBase) scan(
+	_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRequest,
+) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	h.mu.Lock()
 	h.scans++
-	before := h.before
+	before := h.beforeScan
 	h.mu.Unlock()
 	if before != nil {
 		if err := before(in); err != nil {
@@ -98,13 +106,14 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 	end := &hbaserpc.ScanResponse{MoreResults: new(bool)}
 	switch {
 	case in.Scan == nil && in.CloseScanner:
-		h.closed++
+		h.closedScanners++
 		return end, nil, nil
 	case in.Scan == nil:
 		return h.page(int(*in.ScannerID))
 	case len(in.Scan.StartRow) == 0 && len(in.Scan.Columns) == 1:
-		return h.sweep(string(in.Scan.Columns[0].Family))
-	case string(in.Region.Name) != "hbase:meta,,1" || !call.TakesBlocks || len(in.Scan.Columns) != 1 || string(in.Scan.Columns[0].Family) != "info":
+		return h.scanFamily(string(in.Scan.Columns[0].Family))
+	case string(in.Region.Name) != "hbase:meta,,1" || !call.TakesBlocks || len(in.Scan.Columns) != 1 ||
+		string(in.Scan.Columns[0].Family) != "info":
 		return nil, nil, fmt.Errorf("asked for %+v", in)
 	}
 	from := in.Scan.StartRow
@@ -117,7 +126,8 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 		if id != "" || string(in.Scan.StopRow) != table+" ,," {
 			return nil, nil, fmt.Errorf("from %q to %q", from, in.Scan.StopRow)
 		}
-		if i := slices.IndexFunc(h.regions, func(r Region) bool { return r.Table.String() == table && r.Start >= start }); i >= 0 {
+		i := slices.IndexFunc(h.regions, func(r Region) bool { return r.Table.String() == table && r.Start >= start })
+		if i >= 0 {
 			return h.page(i)
 		}
 		return end, nil, nil
@@ -137,8 +147,8 @@ func (h *HBase) scan(_ context.Context, call *hbaserpc.Call, in *hbaserpc.ScanRe
 	return end, nil, nil
 }
 
-// sweep returns one answer with a whole family of hbase:meta.
-func (h *HBase) sweep(family string) (hbaserpc.Message, []hbaserpc.Cell, error) {
+// scanFamily returns one answer with a whole family of hbase:meta.
+func (h *HBase) scanFamily(family string) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	out := &hbaserpc.ScanResponse{MoreResults: new(bool)}
 	if family == "info" {
 		for _, r := range h.regions {
@@ -160,7 +170,7 @@ func (h *HBase) page(i int) (hbaserpc.Message, []hbaserpc.Cell, error) {
 	out, cells := &hbaserpc.ScanResponse{MoreResults: new(bool)}, []hbaserpc.Cell(nil)
 	table := h.regions[i].Table
 	for n := 0; i < len(h.regions) && h.regions[i].Table == table; i++ {
-		if n++; h.paged > 0 && n > h.paged {
+		if n++; h.pageRows > 0 && n > h.pageRows {
 			next := uint64(i)
 			*out.MoreResults, out.ScannerID = true, &next
 			break

@@ -48,22 +48,22 @@ func (h *HBase) MasterServer(name payload.ServerName) *hbaserpc.Server {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		reports := Reports(cmp.Or(h.metaAt, h.Meta), h.regions)
-		return work{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: reports}}}, nil, nil
+		return clusterWork{&pb.ClusterWork{ClusterStatus: &pb.ClusterWork_Status{LiveServers: reports}}}, nil, nil
 	})
 	return s
 }
 
-// work makes a pb.ClusterWork an hbaserpc.Message.
-type work struct{ *pb.ClusterWork }
+// clusterWork makes a pb.ClusterWork an hbaserpc.Message.
+type clusterWork struct{ *pb.ClusterWork }
 
 // Append implements hbaserpc.Message.
-func (m work) Append(dst []byte) []byte {
+func (m clusterWork) Append(dst []byte) []byte {
 	dst, _ = proto.MarshalOptions{}.MarshalAppend(dst, m.ClusterWork) // Reports sets all required fields
 	return dst
 }
 
 // Decode implements hbaserpc.Message.
-func (m work) Decode(b []byte) error { return proto.Unmarshal(b, m.ClusterWork) }
+func (m clusterWork) Decode(b []byte) error { return proto.Unmarshal(b, m.ClusterWork) }
 
 // Reports returns what idle region servers report to their master now. meta is the server of hbase:meta.
 func Reports(meta payload.ServerName, regions []Region) (all []*pb.ClusterWork_Server) {

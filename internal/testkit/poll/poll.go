@@ -1,7 +1,7 @@
-// Package poll waits for a condition that a test can only ask about, such as the state of another process.
+// Package poll waits for a condition that a test can only poll, such as the state of another process.
 //
-// The pause between two questions is a twentieth of the time that has passed, between 2 and 200 ms. So a wait is
-// seldom more than 5 % too long, and a long one costs little CPU.
+// The pause between two checks is a twentieth of the time that has passed, between 2 and 200 ms. So a wait is seldom
+// more than 5 % too long, and a long one costs little CPU.
 package poll
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// ErrNotYet is for a check that has nothing more to say about its failure.
+// ErrNotYet is the error of a check that has no details to report.
 var ErrNotYet = errors.New("not yet")
 
 // For calls check until it returns nil. If limit passes or ctx ends first, the error wraps the check's last one.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestFor(t *testing.T) {
+func TestForReturnsSoonAfterSuccessOrTheLimit(t *testing.T) {
 	const limit = 10 * time.Second
 	for due, want := range map[time.Duration]error{0: nil, time.Second: nil, time.Minute: ErrNotYet} {
 		synctest.Test(t, func(t *testing.T) {

@@ -16,29 +16,29 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
-// The ports that Free chooses from: below those that systems give away by themselves, to whoever connects
-// somewhere or listens at port 0 (32768 and up on Linux, 49152 elsewhere), so that nobody takes one before the server
-// that is to have it has started.
+// The range that Free chooses from. It lies below the ephemeral ports (32768 and up on Linux, 49152 elsewhere), so that
+// the kernel does not assign a chosen port to another socket before the server starts.
 const (
 	firstPort = 20000
 	ports     = 12000
-	// share is how many of them a process has for itself, as others run tests at the same time.
-	share = 200
+	// portsPerProcess is the number of ports that each test process reserves for itself.
+	portsPerProcess = 200
 )
 
-// own are the ports of this process.
-var own = sync.OnceValues(func() (*portShare, error) {
+// reservedPorts reserves a range of ports for this process, by locking a file.
+var reservedPorts = sync.OnceValues(func() (*portShare, error) {
 	root, err := cachetest.Dir()
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range rand.Perm(ports / share) { // those that a killed process had may be taken for a while
+	// The order is random, because a killed process's ports may stay in use for a while.
+	for _, n := range rand.Perm(ports / portsPerProcess) {
 		release, err := cachetest.TryLock(filepath.Join(root, "ports", strconv.Itoa(n)))
 		if err != nil {
 			return nil, err
 		}
 		if release != nil {
-			return &portShare{first: firstPort + n*share, release: release}, nil
+			return &portShare{first: firstPort + n*portsPerProcess, release: release}, nil
 		}
 	}
 	return nil, errors.New("other tests have all ports: are processes left over?")
@@ -47,17 +47,17 @@ var own = sync.OnceValues(func() (*portShare, error) {
 type portShare struct {
 	first   int
 	next    atomic.Uint32
-	release func() // of the lock, which the process has to its end
+	release func() // releases the lock; never called, as the process holds it until it exits
 }
 
-// Free returns a TCP port of 127.0.0.1 that nobody listened on a moment ago, and that it has not returned lately.
+// Free returns a TCP port of 127.0.0.1 that was free a moment ago, and that it has not returned recently.
 func Free() (int, error) {
-	mine, err := own()
+	mine, err := reservedPorts()
 	if err != nil {
 		return 0, err
 	}
-	for range share {
-		port := mine.first + int(mine.next.Add(1)%share)
+	for range portsPerProcess {
+		port := mine.first + int(mine.next.Add(1)%portsPerProcess)
 		var listener net.Listener
 		if listener, err = net.Listen("tcp", address(port)); err == nil {
 			return port, listener.Close()

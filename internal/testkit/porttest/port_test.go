@@ -18,7 +18,7 @@ func TestOwnPorts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	release, err := cachetest.TryLock(filepath.Join(root, "ports", strconv.Itoa((port-firstPort)/share)))
+	release, err := cachetest.TryLock(filepath.Join(root, "ports", strconv.Itoa((port-firstPort)/portsPerProcess)))
 	if err != nil || release != nil {
 		t.Errorf("another process may choose %d too: %v", port, err)
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file simulates disks that hang or flip bits, and the journal's disk, and checks how the servers react.
+
 const (
 	// stopsWithin is how long a server may keep serving after its disk has begun to hang, and keep renewing
 	// its lease: five ticks from its next probe.
@@ -26,23 +28,23 @@ const (
 
 // disk is the disk from which a server reads the store. It outlives the server's processes.
 type disk struct {
-	mu      sync.Mutex
-	rng     *rand.Rand
-	rotten  time.Time // until then, reads flip bits
-	hung    time.Time // until then, calls block and ignore their contexts
-	renewed time.Time // when the server last tried to renew its lease
-	mended  time.Time // when the last fault is over
-	renews  bool      // lease renewals, which need no disk, do not block
+	mu           sync.Mutex
+	rng          *rand.Rand
+	corruptUntil time.Time // until then, reads flip bits
+	hungUntil    time.Time // until then, calls block and ignore their contexts
+	renewedAt    time.Time // when the server last tried to renew its lease
+	healedAt     time.Time // when the last fault is over
+	renewalsPass bool      // lease renewals, which need no disk, do not block
 }
 
 // wait blocks while the disk hangs.
 func (d *disk) wait(renewal bool) {
 	d.mu.Lock()
-	left := time.Until(d.hung)
+	left := time.Until(d.hungUntil)
 	if renewal {
-		d.renewed = time.Now()
+		d.renewedAt = time.Now()
 	}
-	if renewal && d.renews {
+	if renewal && d.renewalsPass {
 		left = 0
 	}
 	d.mu.Unlock()
@@ -57,7 +59,7 @@ func (d *disk) flip(key *store.Key, value *[]byte) bool {
 	defer d.mu.Unlock()
 	k := string(*key)
 	ofLog := strings.HasPrefix(k, "l/") || strings.HasPrefix(k, "p/") || k == "m/head" || k == "m/sum"
-	if !time.Now().Before(d.rotten) || !ofLog || d.rng.IntN(8) > 0 {
+	if !time.Now().Before(d.corruptUntil) || !ofLog || d.rng.IntN(8) > 0 {
 		return false
 	}
 	b := append([]byte(k), *value...)
@@ -76,25 +78,25 @@ func (w *world) diskFault(s *server) {
 		return
 	}
 	if w.o.Journal && kind == 3 {
-		w.unreadable.Store(true)
+		w.journalUnreadable.Store(true)
 		w.restart(s)
-		w.later(d/2, func() { w.unreadable.Store(false) })
+		w.later(d/2, func() { w.journalUnreadable.Store(false) })
 		return
 	}
-	trouble := "a bad disk of " + s.name
+	fault := "a bad disk of " + s.name
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
-	if !time.Now().After(s.disk.mended) {
+	if !time.Now().After(s.disk.healedAt) {
 		return
 	}
-	s.disk.mended = time.Now().Add(d)
-	w.rec.Begin(trouble)
-	w.later(d, func() { w.rec.End(trouble) })
+	s.disk.healedAt = time.Now().Add(d)
+	w.rec.Begin(fault)
+	w.later(d, func() { w.rec.End(fault) })
 	if kind == 1 {
-		s.disk.rotten = time.Now().Add(d / 2)
+		s.disk.corruptUntil = time.Now().Add(d / 2)
 		return
 	}
-	s.disk.hung, s.disk.renews = time.Now().Add(d), w.rng.IntN(2) == 0
+	s.disk.hungUntil, s.disk.renewalsPass = time.Now().Add(d), w.rng.IntN(2) == 0
 	if d > stopsWithin {
 		w.later(stopsWithin, func() {
 			if srv := s.shim(); srv != nil && srv.Health() == nil {
@@ -103,7 +105,7 @@ func (w *world) diskFault(s *server) {
 			running := s.shim() != nil
 			s.disk.mu.Lock()
 			defer s.disk.mu.Unlock()
-			if running && time.Since(s.disk.renewed) < stopsWithin/12 {
+			if running && time.Since(s.disk.renewedAt) < stopsWithin/12 {
 				w.violate("P8", fmt.Sprintf("%s renews its lease %v after its disk hung", s.name, stopsWithin))
 			}
 		})
@@ -146,7 +148,7 @@ func (w *world) checkServers() {
 	}
 }
 
-// violate records a violation that the run itself, rather than the judge, has found.
+// violate records a violation that the run itself has found, as opposed to package judge.
 func (w *world) violate(property, text string) {
 	v := judge.Violation{Property: property, Seq: w.rec.Last(), Text: text}
 	w.mu.Lock()
@@ -156,7 +158,7 @@ func (w *world) violate(property, text string) {
 
 // recover replays the journal into the store, as a server with an embedded etcd does when it starts.
 func (p *process) recover(ctx context.Context) error {
-	files, err := p.w.disk.Open()
+	files, err := p.w.journalDisk.Open()
 	if err != nil {
 		return err
 	}
@@ -176,7 +178,8 @@ func (j recordedJournal) Append(record []byte) error {
 	if err == nil {
 		j.rec.Do(func(seq judge.Seq, at time.Duration) {
 			j.rec.History().Changes = append(j.rec.History().Changes, judge.Change{
-				Seq: seq, At: at, Time: time.Now().UnixMilli(), Journal: true, Events: []judge.KV{{Key: "l/", Value: append([]byte(nil), record...)}},
+				Seq: seq, At: at, Time: time.Now().UnixMilli(), Journal: true,
+				Events: []judge.KV{{Key: "l/", Value: append([]byte(nil), record...)}},
 			})
 		})
 	}

@@ -14,8 +14,10 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
-// silentStep is a step without a fault of a client or a restart, so that connections last through a silence. Some
-// clients only read, because a write would make them wait anyway.
+// This file injects the faults of Options.Silence, Options.Distant, Options.Aside and Options.Lasting.
+
+// silentStep is one step of a run with Options.Silence. It injects no client faults and no restarts, so that
+// connections last through a silence. Some clients only read, because a write would make them wait anyway.
 func (w *world) silentStep(c *recorded.Client, s *server, n int) {
 	switch {
 	case n < 8:
@@ -44,10 +46,10 @@ func (w *world) silence(s *server) {
 		if g == nil {
 			continue
 		}
-		trouble := "the silence of " + s.name + " for " + d.String()
-		w.rec.Begin(trouble)
+		fault := "the silence of " + s.name + " for " + d.String()
+		w.rec.Begin(fault)
 		g.faults.silence(d, w.rng.IntN(3) == 0)
-		w.later(d, func() { w.rec.End(trouble) })
+		w.later(d, func() { w.rec.End(fault) })
 	}
 }
 
@@ -65,8 +67,8 @@ func (f *faults) silence(d time.Duration, onlyLeases bool) {
 // roundTrip is how long a commit takes with Options.Distant.
 const roundTrip = 40 * time.Millisecond
 
-// distant makes every commit take about the same long time, so that the writer sends records early. The store applies
-// some of them late in that time, when later ones have overtaken them. A few are applied only after a retry.
+// distant makes every commit take about roundTrip, so that the writer pipelines its records. The store applies some of
+// them late in that time, when later ones have overtaken them. A few are applied only after a retry.
 func distant(rng *rand.Rand, f memstore.Fault) memstore.Fault {
 	var there time.Duration
 	switch n := rng.IntN(100); {
@@ -80,14 +82,15 @@ func distant(rng *rand.Rand, f memstore.Fault) memstore.Fault {
 	return f
 }
 
-// asideLate is how late a session may end on a server that stands aside: a new connection is spared for 10 s, and the
-// end may meet a stall.
+// asideLate is how late a session may expire on a server that has stepped aside. A new connection is spared for 10 s,
+// and a stall may delay the expiry further.
 const asideLate = 12 * time.Second
 
 var errSlow = errors.New("the server seems slow")
 
-// judgeFitness gives a server its verdict, unless it is down.
-func (s *server) judgeFitness(verdict error) {
+// setVerdict makes a server step aside with the verdict, or return if that is nil. It does nothing if the server is
+// down.
+func (s *server) setVerdict(verdict error) {
 	if srv := s.shim(); srv != nil {
 		srv.StepAside(verdict)
 	}
@@ -95,24 +98,24 @@ func (s *server) judgeFitness(verdict error) {
 
 // stepAside makes a server step aside for a while, whatever the state of the others.
 func (w *world) stepAside(s *server, d time.Duration) {
-	trouble := s.name + " stands aside for " + d.String()
-	w.rec.Begin(trouble)
-	s.judgeFitness(errSlow)
+	fault := s.name + " stands aside for " + d.String()
+	w.rec.Begin(fault)
+	s.setVerdict(errSlow)
 	w.later(d, func() {
-		s.judgeFitness(nil)
-		w.rec.End(trouble)
+		s.setVerdict(nil)
+		w.rec.End(fault)
 	})
 }
 
-// keepAside makes the first server step aside for one spell after another, with a second between them. It returns
-// how late a session may end.
-func (w *world) keepAside(spell time.Duration) (late time.Duration) {
-	w.rec.Note("from now on, s1 stands aside for spells of " + spell.String())
+// keepAside makes the first server step aside repeatedly for the given period, with a second in between. It returns how
+// late a session may expire.
+func (w *world) keepAside(period time.Duration) (late time.Duration) {
+	w.rec.Note("from now on, s1 stands aside for spells of " + period.String())
 	w.running.Go(func() {
 		for ; w.ctx.Err() == nil; _ = timeouts.Sleep(w.ctx, time.Second) {
-			w.servers[0].judgeFitness(errSlow)
-			_ = timeouts.Sleep(w.ctx, spell)
-			w.servers[0].judgeFitness(nil)
+			w.servers[0].setVerdict(errSlow)
+			_ = timeouts.Sleep(w.ctx, period)
+			w.servers[0].setVerdict(nil)
 		}
 	})
 	return asideLate
@@ -121,10 +124,10 @@ func (w *world) keepAside(spell time.Duration) (late time.Duration) {
 // A lasting fault never heals, because a fault that heals hides a server that is stuck. The simulation's tick is half
 // of the default, and so are the limits.
 const (
-	// oneBadLate is how late a session may end beside one bad server: the limit of silence, the lease, and the wait of
-	// a server that is not the writer.
+	// oneBadLate is how late a session may expire if one server is faulty. It covers the silence timeout, the lease,
+	// and the wait of a server that is not the writer.
 	oneBadLate = 12 * time.Second
-	// allSlowLate adds the most by which stalls extend a session.
+	// allSlowLate is the limit if all servers stall. It also covers the longest time by which stalls extend a session.
 	allSlowLate = 20 * time.Second
 )
 
@@ -132,27 +135,27 @@ const (
 func (w *world) beginLasting() (late time.Duration) {
 	victims, late := w.servers[:1], oneBadLate
 	off, on := time.Duration(0), 500*time.Millisecond+latency(w.rng, time.Second)
-	strike := func(f *faults) { f.leave(off) }
+	inject := func(f *faults) { f.leave(off) }
 	switch kind := w.o.Seed % 3; {
-	case w.o.Aside && kind == 0: // the guess is wrong, again and again
+	case w.o.Aside && kind == 0: // a healthy server keeps stepping aside by mistake
 		return w.keepAside(time.Second + latency(w.rng, 4*time.Second))
-	case w.o.Aside: // it is right
+	case w.o.Aside: // a server that really stalls steps aside
 		late, off, on = w.keepAside(time.Hour), 1200*time.Millisecond, 100*time.Millisecond
-		strike = func(f *faults) { f.silence(off, false) }
-	case kind == 0: // for good
+		inject = func(f *faults) { f.silence(off, false) }
+	case kind == 0: // a server loses the store for good
 		off, on = time.Hour, 0
 	case kind == 1: // its lease ends each time
 		off = 5*time.Second + latency(w.rng, time.Second)
 	case kind == 2: // all stall again and again
 		victims, late, off, on = w.servers, allSlowLate, 1200*time.Millisecond, 100*time.Millisecond
-		strike = func(f *faults) { f.silence(off, false) }
+		inject = func(f *faults) { f.silence(off, false) }
 	}
 	w.rec.Note(fmt.Sprintf("from now on, %d servers lose the store for %v in every %v", len(victims), off, off+on))
 	w.running.Go(func() {
 		for ; w.ctx.Err() == nil; _ = timeouts.Sleep(w.ctx, off+on) {
 			for _, s := range victims {
 				if g := s.gate(); g != nil {
-					strike(g.faults)
+					inject(g.faults)
 				}
 			}
 		}
@@ -160,9 +163,9 @@ func (w *world) beginLasting() (late time.Duration) {
 	return late
 }
 
-// endure makes half of the clients hang when a lasting fault begins. The judge excuses nothing for that fault. The
-// other clients must keep their sessions, and be served.
-func (w *world) endure() (late time.Duration) {
+// runLastingFault begins a lasting fault, and makes half of the clients hang at the same time. Package judge makes no
+// allowance for that fault. The other clients must keep their sessions, and be served.
+func (w *world) runLastingFault() (late time.Duration) {
 	sessions, answers := make([]int64, len(w.clients)), make([]int, len(w.clients))
 	for i, c := range w.clients {
 		c.Set(func() { sessions[i], c.Frozen, c.Away = c.Session, i%2 == 0, i%2 == 0 })

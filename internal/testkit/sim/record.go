@@ -19,8 +19,8 @@ type recorder struct {
 	from store.Revision // the next revision to ask the store for
 }
 
-// deafen records that the servers cannot hear each other for d.
-func (r *recorder) deafen(d time.Duration) {
+// recordPartition records that the servers cannot reach each other for d.
+func (r *recorder) recordPartition(d time.Duration) {
 	r.Note("servers do not hear each other for " + d.String())
 	r.Do(func(_ judge.Seq, at time.Duration) {
 		r.History().Trouble = append(r.History().Trouble, judge.Span{From: at, To: at + d, Between: true})
@@ -50,7 +50,8 @@ func (r *recorder) follow(ctx context.Context, server *memstore.Server, up func(
 				r.next(c.Revision + 1)
 				change := judge.Change{Seq: seq, At: at, Time: time.Now().UnixMilli(), Revision: int64(c.Revision)}
 				for _, e := range c.Events {
-					change.Events = append(change.Events, judge.KV{Key: string(e.Key), Value: e.Value, Lease: int64(e.Lease), Delete: e.Delete})
+					change.Events = append(change.Events,
+						judge.KV{Key: string(e.Key), Value: e.Value, Lease: int64(e.Lease), Delete: e.Delete})
 				}
 				r.History().Changes = append(r.History().Changes, change)
 			})

@@ -163,7 +163,7 @@ func (w *world) relayFault() {
 			w.relay.elect(s.name)
 		}
 		w.later(takeOverAfter-latency(w.rng, 800*time.Millisecond), func() { // what is on its way then comes later
-			w.rec.deafen(1500 * time.Millisecond)
+			w.rec.recordPartition(1500 * time.Millisecond)
 			w.relay.hold(1500 * time.Millisecond)
 		})
 	case 6, 7:
@@ -181,7 +181,7 @@ func (w *world) relayFault() {
 		w.relay.cut("", d)
 	case 2, 3:
 		d := latency(w.rng, 2*time.Second)
-		w.rec.deafen(d)
+		w.rec.recordPartition(d)
 		w.relay.hold(d)
 	default:
 		for _, s := range w.servers {
@@ -195,15 +195,15 @@ func (w *world) relayFault() {
 
 // separateWriter has the server that writes for all lose the store, for as long as its clients wait for an answer.
 func (w *world) separateWriter() {
-	if time.Since(w.revoked) < w.config.TickTime { // docs/guarantees.md excludes this: it may not have noticed yet
+	if time.Since(w.revokedAt) < w.config.TickTime { // docs/guarantees.md excludes this: it may not have noticed yet
 		return
 	}
 	for _, s := range w.servers {
 		if g := s.gate(); g != nil && s.writes() {
-			trouble, d := s.name+" does not reach the store", 3*time.Second+latency(w.rng, 3*time.Second)
-			w.rec.Begin(trouble)
+			fault, d := s.name+" does not reach the store", 3*time.Second+latency(w.rng, 3*time.Second)
+			w.rec.Begin(fault)
 			g.faults.leave(d)
-			w.later(d, func() { w.rec.End(trouble) })
+			w.later(d, func() { w.rec.End(fault) })
 			for _, c := range w.clients { // some are sent away, and do not go elsewhere
 				if w.rng.IntN(2) == 0 {
 					w.later(2*time.Second, func() { w.freeze(c, d-time.Second) })

@@ -43,7 +43,7 @@ func Run(o Options) *Result {
 	}
 	late := slack
 	if o.Lasting {
-		late = w.endure()
+		late = w.runLastingFault()
 	} else {
 		w.farewell()
 		w.checkServers()
@@ -100,10 +100,10 @@ func (w *world) pause() {
 // step does one thing: mostly a client asks something.
 func (w *world) step() {
 	c, s := pick(w.rng, w.clients), pick(w.rng, w.servers)
-	if w.o.Contention && w.last != nil && w.rng.IntN(3) > 0 { // it has asked for something just now
-		c = w.last
+	if w.o.Contention && w.lastClient != nil && w.rng.IntN(3) > 0 { // it has asked for something just now
+		c = w.lastClient
 	}
-	w.last = c
+	w.lastClient = c
 	switch n := w.rng.IntN(1000); {
 	case w.o.Journal && n < 4:
 		w.breakDisk()
@@ -159,8 +159,8 @@ func (w *world) restart(s *server) {
 	if !s.up() {
 		return
 	}
-	trouble := "the absence of " + s.name
-	w.rec.Begin(trouble)
+	fault := "the absence of " + s.name
+	w.rec.Begin(fault)
 	if w.rng.IntN(4) == 0 {
 		s.drain()
 	} else {
@@ -172,7 +172,7 @@ func (w *world) restart(s *server) {
 		for !s.up() && w.ctx.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
-		w.rec.End(trouble)
+		w.rec.End(fault)
 	})
 }
 
@@ -215,7 +215,7 @@ func (w *world) storeFault(s *server, n int) {
 		w.rec.Begin("rough sea")
 		w.rough.set(w.rng.IntN(80), latency(w.rng, 60*time.Millisecond))
 	default:
-		w.calm()
+		w.resetStoreFaults()
 		w.rec.End("rough sea")
 	}
 }
@@ -239,22 +239,22 @@ func (w *world) breakDisk() {
 	if !s.up() {
 		return
 	}
-	const trouble = "a broken disk"
-	w.rec.Begin(trouble)
-	w.broken.Store(true)
+	const fault = "a broken disk"
+	w.rec.Begin(fault)
+	w.journalBroken.Store(true)
 	w.later(latency(w.rng, time.Second), func() {
 		up := s.up() // else it is started again soon
 		if up {
 			s.kill()
 		}
-		w.broken.Store(false)
+		w.journalBroken.Store(false)
 		if up {
 			s.start()
 		}
 		for !s.up() && w.ctx.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
-		w.rec.End(trouble)
+		w.rec.End(fault)
 	})
 }
 
@@ -299,13 +299,13 @@ func (w *world) loseLease() {
 	id := pick(w.rng, ids)
 	w.rec.Note(fmt.Sprintf("lease %#x is lost", int64(id)))
 	w.server.Expire(id)
-	w.revoked = time.Now()
+	w.revokedAt = time.Now()
 }
 
 // heal ends all faults and waits until every client has what it asked for.
 func (w *world) heal() string {
 	w.rec.Note("healing")
-	w.calm()
+	w.resetStoreFaults()
 	w.setDown(false)
 	w.journalHang.Store(0)
 	time.Sleep(8 * time.Second) // what was to end later has ended

@@ -70,7 +70,7 @@ func (p *process) run(ctx context.Context, c zkserver.Config, st store.Store, re
 				_ = timeouts.Sleep(ctx, 100*time.Millisecond)
 				continue
 			}
-			c.Journal = recordedJournal{journal.New(p.w.disk.Open, prefix), p.w.rec}
+			c.Journal = recordedJournal{journal.New(p.w.journalDisk.Open, prefix), p.w.rec}
 		}
 		srv, err := zkserver.New(ctx, c, st)
 		if err != nil {
@@ -109,7 +109,7 @@ func (s *server) kill() {
 	p.stop()
 	if s.w.o.Journal { // which died with its store
 		s.w.server.Forget()
-		s.w.disk.LosePower(s.rng)
+		s.w.journalDisk.LosePower(s.rng)
 	}
 }
 

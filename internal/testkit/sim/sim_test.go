@@ -65,7 +65,7 @@ func TestSimulation(t *testing.T) {
 			console := zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}
 			o.Log = zerolog.New(console).With().Timestamp().Logger()
 		}
-		judgeOne(t, o)
+		checkOneSeed(t, o)
 		return
 	}
 	seeds := seedCount(20, 300)
@@ -73,7 +73,7 @@ func TestSimulation(t *testing.T) {
 	for i := range seeds {
 		o.Seed = suite.Seed() + uint64(i)
 		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) {
-			out := judgeOne(t, o)
+			out := checkOneSeed(t, o)
 			requests += out.Requests
 			events += out.Events
 			forwarded += out.Forwarded
@@ -89,14 +89,14 @@ func TestSimulation(t *testing.T) {
 // TestContention checks that the guarantees hold when servers write concurrently and lose contact with each other.
 func TestContention(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
-	judgeSome(t, Options{Contention: true})
+	checkSomeSeeds(t, Options{Contention: true})
 }
 
 // TestDistant checks that the guarantees hold when records overtake each other, get lost, arrive twice, or outlive
 // their writer's term.
 func TestDistant(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
-	judgeSome(t, Options{Distant: true})
+	checkSomeSeeds(t, Options{Distant: true})
 }
 
 // TestLasting checks that silent sessions end, and that living ones stay, under faults that never heal.
@@ -104,7 +104,7 @@ func TestLasting(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	for i := range uint64(seedCount(6, 90)) {
 		o := Options{Seed: suite.Seed() + i, Steps: 20, Lasting: true, Log: zerolog.Nop()}
-		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { judgeOne(t, o) })
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { checkOneSeed(t, o) })
 	}
 }
 
@@ -114,9 +114,9 @@ func TestAside(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	for i := range uint64(seedCount(3, 60)) {
 		o := Options{Seed: suite.Seed() + i, Steps: 300, Aside: true, Log: zerolog.Nop()}
-		t.Run(fmt.Sprint("passing/", o.Seed), func(t *testing.T) { judgeOne(t, o) })
+		t.Run(fmt.Sprint("passing/", o.Seed), func(t *testing.T) { checkOneSeed(t, o) })
 		o.Steps, o.Lasting = 20, true
-		t.Run(fmt.Sprint("lasting/", o.Seed), func(t *testing.T) { judgeOne(t, o) })
+		t.Run(fmt.Sprint("lasting/", o.Seed), func(t *testing.T) { checkOneSeed(t, o) })
 	}
 }
 
@@ -124,8 +124,8 @@ func TestAside(t *testing.T) {
 // and for one with a journal.
 func TestDisks(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
-	t.Run("several", func(t *testing.T) { judgeSome(t, Options{Disks: true}) })
-	t.Run("journal", func(t *testing.T) { judgeSome(t, Options{Disks: true, Journal: true}) })
+	t.Run("several", func(t *testing.T) { checkSomeSeeds(t, Options{Disks: true}) })
+	t.Run("journal", func(t *testing.T) { checkSomeSeeds(t, Options{Disks: true, Journal: true}) })
 }
 
 // TestSilence checks that the guarantees hold for the connections that a server keeps while the store is silent.
@@ -143,7 +143,7 @@ func TestSlowSilence(t *testing.T) {
 // wantHeld judges some seeds, and fails unless a request was answered after more than least.
 func wantHeld(t *testing.T, o Options, least time.Duration) {
 	held := 0
-	for _, out := range judgeSome(t, o) {
+	for _, out := range checkSomeSeeds(t, o) {
 		for _, c := range out.History.Conns {
 			sent := map[int32]time.Duration{}
 			for _, e := range c.Log {
@@ -165,7 +165,7 @@ func wantHeld(t *testing.T, o Options, least time.Duration) {
 func TestJournal(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	requests, journaled := 0, 0
-	for _, out := range judgeSome(t, Options{Journal: true}) {
+	for _, out := range checkSomeSeeds(t, Options{Journal: true}) {
 		requests += out.Requests
 		for _, c := range out.History.Changes {
 			if c.Journal {
@@ -178,8 +178,8 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// judgeSome runs and judges fewer seeds than TestSimulation does.
-func judgeSome(t *testing.T, o Options) (all []*Result) {
+// checkSomeSeeds runs and judges fewer seeds than TestSimulation does.
+func checkSomeSeeds(t *testing.T, o Options) (all []*Result) {
 	t.Helper()
 	seeds := seedCount(10, 100)
 	if o.Disks {
@@ -187,12 +187,12 @@ func judgeSome(t *testing.T, o Options) (all []*Result) {
 	}
 	for i := range seeds {
 		o.Seed, o.Steps, o.Log = suite.Seed()+uint64(i), *flagSteps, zerolog.Nop()
-		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { all = append(all, judgeOne(t, o)) })
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { all = append(all, checkOneSeed(t, o)) })
 	}
 	return all
 }
 
-func judgeOne(t *testing.T, o Options) *Result {
+func checkOneSeed(t *testing.T, o Options) *Result {
 	t.Helper()
 	out := run(t, o)
 	if len(out.Violations) > 0 {

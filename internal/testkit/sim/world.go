@@ -26,66 +26,68 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Options of a run.
+// This file sets up a run: its options, store, servers and clients. run.go takes the steps.
+
+// Options configure a run.
 type Options struct {
 	Seed  uint64
 	Steps int
 	Log   zerolog.Logger
-	// Journal has one server, which answers writes from a journal.
+	// Journal runs a single server, which acknowledges writes from a journal.
 	Journal bool
-	// Contention has servers that often lose each other, and a slow store.
+	// Contention makes the store slow, and makes the servers lose contact with each other often.
 	Contention bool
-	// Disks has disks that hang, and reads that flip bits.
+	// Disks makes disks hang, and makes reads flip bits.
 	Disks bool
-	// Silence has a store that does not answer some servers for seconds, so that they hold their clients.
+	// Silence makes the store ignore some servers for seconds, so that they hold their clients' connections.
 	Silence bool
-	// Slow, with Silence, has disks that are known to be slow, and silences that last three times as long.
+	// Slow, together with Silence, makes the servers measure slow disks, and triples the length of the silences.
 	Slow bool
-	// Distant has three servers and a store that is far away, so that several records are in flight.
+	// Distant runs three servers far from the store, so that several records are in flight.
 	Distant bool
-	// Lasting has three servers, and ends with a minute of a fault that never heals.
+	// Lasting runs three servers, and ends with a minute of a fault that never heals.
 	Lasting bool
-	// Aside has servers that step aside, rightly or not, and a client that knows only the first server.
+	// Aside makes servers step aside, rightly or not, and gives one client only the first server.
 	Aside bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }
 
-// Mutant is a bug of the store, the servers or the network that the judge must
-// find. The zero value is none.
+// Mutant is a deliberate bug in the store, the servers or the network, which package judge must find. The zero value
+// has no bug.
 type Mutant struct {
-	// Store stands between a server and the store.
+	// Store wraps the store that a server uses.
 	Store func(rng *rand.Rand, st store.Store) store.Store
-	// Frame is what becomes of a frame on its way to a client.
+	// Frame returns the frames that a client receives in place of f.
 	Frame func(rng *rand.Rand, f wire.Frame) []wire.Frame
-	// Step is done before each step of the run.
+	// Step is called before each step of the run.
 	Step func(rng *rand.Rand, server *memstore.Server)
 }
 
-// world is a run.
+// world is the state of a run.
 type world struct {
-	o       Options
-	rng     *rand.Rand
-	log     zerolog.Logger
-	rec     *recorder
-	config  zkserver.Config
-	server  *memstore.Server
-	servers []*server
-	clients []*recorded.Client
-	last    *recorded.Client // that was picked
-	revoked time.Time        // when a server last lost its lease
-	load    *workload
-	rough   rough
-	relay   *relays
-	disk    journaltest.Disk // of the journal
-	broken  atomic.Bool      // it is
+	o             Options
+	rng           *rand.Rand
+	log           zerolog.Logger
+	rec           *recorder
+	config        zkserver.Config
+	server        *memstore.Server
+	servers       []*server
+	clients       []*recorded.Client
+	lastClient    *recorded.Client // the client that the last step picked
+	revokedAt     time.Time        // when a server last lost its lease
+	load          *workload
+	rough         rough
+	relay         *relays
+	journalDisk   journaltest.Disk // the journal's disk
+	journalBroken atomic.Bool      // calls to the journal's disk fail
 	// journalHang is how long the next flush of the journal takes, if it is not 0.
-	journalHang atomic.Int64
-	unreadable  atomic.Bool // some reads of the journal fail
+	journalHang       atomic.Int64
+	journalUnreadable atomic.Bool // some reads of the journal fail
 
 	mu         sync.Mutex
 	violations []judge.Violation
-	meddler    *rand.Rand
+	frameRand  *rand.Rand
 	down       chan struct{} // closed when the store works again; nil while it does
 
 	ctx     context.Context
@@ -98,7 +100,7 @@ const (
 	clients = 5
 )
 
-// digestOf is the id that a digest's user proves (DigestAuthenticationProvider).
+// digestOf returns the ACL id for user:password in the digest scheme (DigestAuthenticationProvider).
 func digestOf(auth string) string {
 	sum := sha1.Sum([]byte(auth))
 	for i := range auth {
@@ -112,8 +114,10 @@ func digestOf(auth string) string {
 var errDisk = errors.New("input/output error")
 
 func newWorld(o Options) *world {
-	w := &world{o: o, rng: rand.New(rand.NewPCG(o.Seed, 1)), log: o.Log, rec: &recorder{Recorder: recorded.NewRecorder(false)}}
-	w.meddler = rand.New(rand.NewPCG(o.Seed, 2))
+	w := &world{
+		o: o, rng: rand.New(rand.NewPCG(o.Seed, 1)), log: o.Log, rec: &recorder{Recorder: recorded.NewRecorder(false)},
+	}
+	w.frameRand = rand.New(rand.NewPCG(o.Seed, 2))
 	limits := store.Limits{}
 	if w.rng.IntN(4) == 0 {
 		limits = store.Limits{Ops: 128, Compares: 128, Bytes: 64 << 10}
@@ -124,8 +128,9 @@ func newWorld(o Options) *world {
 		TickTime: time.Second, MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 10 * time.Second,
 		MaxClientCnxns: -1, ContainerCheckInterval: time.Second + latency(w.rng, time.Millisecond),
 	}
-	w.config.Pages = zkserver.Pages{Log: 1 + int64(w.rng.IntN(4000)), Page: 1 + w.rng.IntN(1000)} // nearly always under way
-	if o.Seed%2 == 1 {                                                                            // half of the runs keep why ephemeral znodes are gone
+	// Sizes this small keep a checkpoint under way nearly all the time.
+	w.config.Pages = zkserver.Pages{Log: 1 + int64(w.rng.IntN(4000)), Page: 1 + w.rng.IntN(1000)}
+	if o.Seed%2 == 1 { // half of the runs record why ephemeral znodes were deleted
 		w.config.Noted = func(znode.Path) bool { return true }
 		w.rec.History().Noted = true
 	}
@@ -133,39 +138,39 @@ func newWorld(o Options) *world {
 		w.config.Flush = func() time.Duration { return 2 * time.Second }
 		w.config.MaxSessionTimeout = 30 * time.Second
 	}
-	w.relay = newRelays(w.split(), w.rng.IntN(4) == 0)
+	w.relay = newRelays(w.newRand(), w.rng.IntN(4) == 0)
 	w.rough.distant, w.relay.allLead = o.Distant, o.Distant
-	w.calm()
+	w.resetStoreFaults()
 	ctx, cancel := context.WithCancel(context.Background())
 	w.ctx, w.cancel = ctx, cancel
-	w.running.Go(func() { w.rec.follow(ctx, w.server, w.up) })
+	w.running.Go(func() { w.rec.follow(ctx, w.server, w.awaitStore) })
 	servers := 2 + w.rng.IntN(2)
 	if o.Journal {
 		servers, w.relay.off = 1, true
-		rng := w.split()
-		w.disk.Fail = func() error {
-			if w.broken.Load() {
+		rng := w.newRand()
+		w.journalDisk.Fail = func() error {
+			if w.journalBroken.Load() {
 				return errDisk
 			}
 			return nil
 		}
-		if o.Disks { // a start has to fail then, and the next one gets another chance
+		if o.Disks { // a start must fail on a read error, and the next one may succeed
 			reads := rand.New(rand.NewPCG(o.Seed, 4))
-			w.disk.FailRead = func(int, int64, int) error {
-				if w.unreadable.Load() && reads.IntN(4) == 0 {
+			w.journalDisk.FailRead = func(int, int64, int) error {
+				if w.journalUnreadable.Load() && reads.IntN(4) == 0 {
 					return errDisk
 				}
 				return nil
 			}
 		}
-		w.disk.Latency = func() time.Duration { return w.journalLatency(rng) }
+		w.journalDisk.Latency = func() time.Duration { return w.journalLatency(rng) }
 	}
 	if o.Contention || o.Distant || o.Lasting {
 		servers, w.relay.off = 3, false
 	}
 	for i := range servers {
 		d := &disk{rng: rand.New(rand.NewPCG(o.Seed, uint64(10+i)))}
-		w.servers = append(w.servers, &server{w: w, name: fmt.Sprintf("s%d", i+1), rng: w.split(), disk: d})
+		w.servers = append(w.servers, &server{w: w, name: fmt.Sprintf("s%d", i+1), rng: w.newRand(), disk: d})
 	}
 	for i := range clients {
 		w.clients = append(w.clients, w.newClient(i))
@@ -183,8 +188,8 @@ func newWorld(o Options) *world {
 	return w
 }
 
-// calm ends rough sea.
-func (w *world) calm() {
+// resetStoreFaults stops the random failures of store calls, and resets their latency.
+func (w *world) resetStoreFaults() {
 	latency := time.Millisecond
 	if w.o.Contention {
 		latency = 30 * time.Millisecond
@@ -192,9 +197,10 @@ func (w *world) calm() {
 	w.rough.set(0, latency)
 }
 
-func (w *world) split() *rand.Rand { return rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())) }
+// newRand returns a new generator that is seeded from w.rng.
+func (w *world) newRand() *rand.Rand { return rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())) }
 
-// close ends everything.
+// close stops the clients and servers, and waits for all goroutines.
 func (w *world) close() {
 	w.cancel()
 	for _, c := range w.clients {
@@ -207,8 +213,8 @@ func (w *world) close() {
 	w.running.Wait()
 }
 
-// up returns when the store works.
-func (w *world) up() {
+// awaitStore waits until the store works.
+func (w *world) awaitStore() {
 	w.mu.Lock()
 	down := w.down
 	w.mu.Unlock()
@@ -239,20 +245,20 @@ func (w *world) wrap(g *gate) store.Store {
 	return w.o.Mutant.Store(rand.New(rand.NewPCG(w.o.Seed, 3)), g)
 }
 
-// meddle returns what becomes of a frame.
-func (w *world) meddle(f wire.Frame) []wire.Frame {
+// mutateFrame returns the frames to deliver in place of f, according to Mutant.Frame.
+func (w *world) mutateFrame(f wire.Frame) []wire.Frame {
 	if w.o.Mutant.Frame == nil {
 		return []wire.Frame{f}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.o.Mutant.Frame(w.meddler, f)
+	return w.o.Mutant.Frame(w.frameRand, f)
 }
 
 // newClient returns a client that connects to random servers, and may authenticate.
 func (w *world) newClient(i int) *recorded.Client {
 	c := &recorded.Client{
-		Name: fmt.Sprintf("c%d", i+1), Rec: w.rec.Recorder, Rand: w.split(), Meddle: w.meddle,
+		Name: fmt.Sprintf("c%d", i+1), Rec: w.rec.Recorder, Rand: w.newRand(), Meddle: w.mutateFrame,
 		Timeout: time.Duration(2000+w.rng.IntN(4000)) * time.Millisecond,
 	}
 	pinned := w.o.Aside && i == 1
@@ -302,7 +308,7 @@ func (s socket) Close() error {
 	return nil
 }
 
-// Report tells of the first violations, each with what happened around it.
+// Report describes the first violations, each with the events around it.
 func (r *Result) Report(o Options) string {
 	var flags []string
 	for name, set := range map[string]bool{

@@ -7,6 +7,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
+// This file pairs the clients' requests with their replies, and has the checks that need only the clients' logs.
+
 // pair matches each request with its reply. Replies come in the order of the requests.
 func (j *court) pair() {
 	for _, conn := range j.h.Conns {
@@ -68,7 +70,8 @@ func (j *court) pairConn(conn *Conn) {
 	}
 }
 
-// CheckClients returns what the clients' logs alone show to be broken. It needs no Changes, so it can judge any server.
+// CheckClients returns the violations that the clients' logs alone show. It needs no History.Changes, so it can check
+// any server.
 func CheckClients(h *History) []Violation {
 	j := paired(h)
 	j.zxids()

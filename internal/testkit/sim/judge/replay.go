@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
+// This file replays the servers' log against the model of ZooKeeper. It matches each transaction with the request that
+// caused it, and checks the stored pages and departures.
+
 // bound is the end of a record. Servers advance from one bound to the next.
 type bound struct {
 	revision, zxid int64
@@ -51,7 +54,7 @@ func (j *court) replay() bool {
 				c.Revision, len(s.log.txns), s.log.zxid, s.log.before, last)
 			return false
 		}
-		if last == 0 && !j.birth(c) {
+		if last == 0 && !j.checkInitialTree(c) {
 			return false
 		}
 		events := len(j.events)
@@ -73,7 +76,8 @@ func (j *court) replay() bool {
 		case !c.done() || c.taken != 0:
 		case c.op.Code == wire.CloseSession && l != nil && l.ended != 0 && l.ended < c.reply.Seq: // it ended earlier
 		default:
-			j.find(blame("P1", c), "%v was acknowledged at zxid %#x, where the log knows nothing of it", c.op.Code, c.zxid())
+			j.find(blame("P1", c), "%v was acknowledged at zxid %#x, where the log knows nothing of it", c.op.Code,
+				c.zxid())
 		}
 	}
 	return len(j.violations) == 0
@@ -81,7 +85,7 @@ func (j *court) replay() bool {
 
 // transferred removes from a stored record the transactions that were already seen in a journal,
 // and reports whether none are left.
-func (j *court) transferred(l *logged) bool {
+func (j *court) transferred(l *logRecord) bool {
 	if len(j.journal) == 0 {
 		return false
 	}
@@ -93,7 +97,8 @@ func (j *court) transferred(l *logged) bool {
 }
 
 func sameTxn(a, b txn) bool {
-	return a.zxid == b.zxid && a.time == b.time && a.session == b.session && slices.EqualFunc(a.steps, b.steps, sameStep)
+	return a.zxid == b.zxid && a.time == b.time && a.session == b.session &&
+		slices.EqualFunc(a.steps, b.steps, sameStep)
 }
 
 // zxidAt returns the last zxid at a revision.
@@ -105,8 +110,8 @@ func (j *court) zxidAt(rev int64) int64 {
 	return j.bounds[i-1].zxid
 }
 
-// birth checks the znodes that every tree has (class DataTree).
-func (j *court) birth(c *Change) bool {
+// checkInitialTree checks that the initial tree has exactly the built-in znodes (class DataTree).
+func (j *court) checkInitialTree(c *Change) bool {
 	readable := []wire.ACL{{Perms: wire.PermRead, Scheme: "world", ID: "anyone"}}
 	want := map[string]*node{
 		"/": {acl: open}, "/zookeeper": {acl: open}, "/zookeeper/quota": {acl: open},
@@ -157,13 +162,14 @@ func (j *court) transaction(c *Change, t *txn) bool {
 	before := j.tree.at(t.zxid - 1)
 	d := before.draft(t.zxid)
 	d.time = t.time
-	call := j.doer(c, before, t, effects, ends)
+	call := j.findRequest(c, before, t, effects, ends)
 	switch {
 	case call != nil:
 		x := d.do(call.who(), call.op)
 		if call.answered() {
 			if diff := differs(call, x, j.loaded(call)); diff != "" {
-				j.find(blame(wrong(call.op), call), "%v of %q was acknowledged at %#x, but %s", call.op.Code, call.op.Path, t.zxid, diff)
+				j.find(blame(violatedProperty(call.op), call), "%v of %q was acknowledged at %#x, but %s",
+					call.op.Code, call.op.Path, t.zxid, diff)
 				return false
 			}
 		}
@@ -172,10 +178,12 @@ func (j *court) transaction(c *Change, t *txn) bool {
 		d.do(actor{session: ends}, wire.Op{Code: wire.CloseSession})
 	case len(effects) == 0:
 		return true
-	case t.session == 0 && len(effects) == 1 && effects[0].kind == deleted && j.reaped(before, effects[0].path, c.Time):
+	case t.session == 0 && len(effects) == 1 && effects[0].kind == deleted &&
+		j.dueForReaping(before, effects[0].path, c.Time):
 		d.remove(effects[0].path)
 	default:
-		return fail("P1", effects[0].path, "at %#x session %#x changes what nobody has asked for: %v", t.zxid, t.session, effects)
+		return fail("P1", effects[0].path, "at %#x session %#x changes what nobody has asked for: %v", t.zxid,
+			t.session, effects)
 	}
 	if !slices.EqualFunc(d.steps, effects, sameStep) {
 		path := ""
@@ -203,16 +211,16 @@ func (j *court) transaction(c *Change, t *txn) bool {
 	return true
 }
 
-// wrong returns the property that a wrong answer to op violates.
-func wrong(op wire.Op) string {
+// violatedProperty returns the property that a wrong answer to op violates.
+func violatedProperty(op wire.Op) string {
 	if op.Code == wire.Multi {
 		return "P9"
 	}
 	return "P6"
 }
 
-// doer returns the request that caused a transaction, or nil if a server caused it.
-func (j *court) doer(c *Change, before state, t *txn, effects []step, ends int64) *call {
+// findRequest returns the request that caused a transaction, or nil if a server caused it.
+func (j *court) findRequest(c *Change, before state, t *txn, effects []step, ends int64) *call {
 	for _, x := range j.acked[t.zxid] {
 		if x.conn.Session == t.session && x.taken == 0 {
 			return x
@@ -221,14 +229,15 @@ func (j *court) doer(c *Change, before state, t *txn, effects []step, ends int64
 	if len(t.steps) > 0 && len(effects) == 0 && ends == 0 {
 		return nil // a server's bookkeeping; a multi that only checks has no steps
 	}
-	var could []*call
+	var candidates []*call
 	var best *call
 	for _, x := range j.pending[t.session] {
 		l := j.lives[t.session]
 		if x.sent.Seq > c.Seq {
 			break
 		}
-		if x.taken != 0 || l == nil || l.ended != 0 || l.moved > x.conn.welcomed() || (x.op.Code == wire.CloseSession) != (ends != 0) {
+		if x.taken != 0 || l == nil || l.ended != 0 || l.moved > x.conn.welcomed() ||
+			(x.op.Code == wire.CloseSession) != (ends != 0) {
 			continue
 		}
 		d := before.draft(t.zxid)
@@ -236,22 +245,22 @@ func (j *court) doer(c *Change, before state, t *txn, effects []step, ends int64
 		if !succeeded(x.op, d.do(x.who(), x.op)) || !slices.EqualFunc(d.steps, effects, sameStep) {
 			continue
 		}
-		could = append(could, x)
+		candidates = append(candidates, x)
 		if best == nil && j.skips(x, t.zxid) == nil {
 			best = x
 		}
 	}
-	if best == nil && len(could) > 0 {
-		best = could[0]
+	if best == nil && len(candidates) > 0 {
+		best = candidates[0]
 	}
-	for _, x := range could {
-		x.doubt = x.doubt || len(could) > 1
+	for _, x := range candidates {
+		x.doubt = x.doubt || len(candidates) > 1
 	}
 	return best
 }
 
-// reaped reports whether a znode was due for removal by the server itself (class ContainerManager).
-func (j *court) reaped(s state, p string, now int64) bool {
+// dueForReaping reports whether a znode was due for removal by the server itself (class ContainerManager).
+func (j *court) dueForReaping(s state, p string, now int64) bool {
 	n := s.get(p)
 	if n == nil || len(s.draft(0).names(p)) > 0 {
 		return false
@@ -306,7 +315,8 @@ func (j *court) pages(c *Change, pages []*page) bool {
 			continue
 		}
 		if path, ok := j.samePage(p); !ok {
-			j.find(Violation{Property: "P19", Seq: c.Seq, Path: path}, "revision %d has a page from %q to %q as of %#x, where %q is not as it was then",
+			j.find(Violation{Property: "P19", Seq: c.Seq, Path: path},
+				"revision %d has a page from %q to %q as of %#x, where %q is not as it was then",
 				c.Revision, p.from, p.to, p.at, path)
 			return false
 		}
@@ -318,7 +328,9 @@ func (j *court) pages(c *Change, pages []*page) bool {
 func (j *court) samePage(p *page) (path string, ok bool) {
 	then := j.tree.at(p.at)
 	for _, path := range then.paths() {
-		if is := place(path) >= place(p.from) && (p.to == "" || place(path) < place(p.to)); is != (p.nodes[path] != nil) {
+		key := pageOrderKey(path)
+		inPage := key >= pageOrderKey(p.from) && (p.to == "" || key < pageOrderKey(p.to))
+		if inPage != (p.nodes[path] != nil) {
 			return path, false
 		}
 	}
@@ -331,8 +343,8 @@ func (j *court) samePage(p *page) (path string, ok bool) {
 	return "", true
 }
 
-// place returns a key that sorts paths as pages do: children come right after their parent.
-func place(path string) string { return strings.ReplaceAll(path, "/", "\x00") }
+// pageOrderKey returns a key that sorts paths as pages do: children come right after their parent.
+func pageOrderKey(path string) string { return strings.ReplaceAll(path, "/", "\x00") }
 
 // Causes of a stored departure.
 const (
@@ -354,24 +366,24 @@ func (j *court) departures() {
 			continue // replay has reported any error
 		}
 		for i := range s.log.txns {
-			j.noted(&c, &s.log.txns[i])
+			j.checkTxnDepartures(&c, &s.log.txns[i])
 		}
 	}
 }
 
-// noted checks the arrivals and departures of one transaction.
-func (j *court) noted(c *Change, t *txn) {
+// checkTxnDepartures checks the arrivals and departures of one transaction.
+func (j *court) checkTxnDepartures(c *Change, t *txn) {
 	type owned struct { // a transaction may delete a znode, create it and delete it again
 		path  string
 		owner int64
 	}
-	came, went, ends := map[string]int64{}, map[owned]byte{}, false
+	arrivals, departures, ends := map[string]int64{}, map[owned]byte{}, false
 	for _, s := range t.steps {
 		switch s.kind {
 		case arrivalSet:
-			came[s.path] = s.owner
+			arrivals[s.path] = s.owner
 		case departureSet:
-			went[owned{s.path, s.owner}] = s.cause
+			departures[owned{s.path, s.owner}] = s.cause
 		case sessionEnded:
 			ends = true
 		default:
@@ -381,17 +393,18 @@ func (j *court) noted(c *Change, t *txn) {
 	for _, s := range t.steps {
 		v := Violation{Property: "P16", Seq: c.Seq, Path: s.path}
 		switch was, is := before.get(s.path), after.get(s.path); {
-		case s.kind == created && is != nil && is.ephemeral() && came[s.path] != is.owner:
+		case s.kind == created && is != nil && is.ephemeral() && arrivals[s.path] != is.owner:
 			j.find(v, "at %#x nobody says who made it", t.zxid)
 		case s.kind != deleted || was == nil || !was.ephemeral():
-		case !fits(went[owned{s.path, was.owner}], ends, t.session == was.owner):
-			j.find(v, "at %#x it goes with cause %d; its session ends: %v; its owner asks: %v", t.zxid, went[owned{s.path, was.owner}], ends, t.session == was.owner)
+		case !fits(departures[owned{s.path, was.owner}], ends, t.session == was.owner):
+			j.find(v, "at %#x it goes with cause %d; its session ends: %v; its owner asks: %v", t.zxid,
+				departures[owned{s.path, was.owner}], ends, t.session == was.owner)
 		}
 	}
 }
 
-// fits reports whether cause is right for a deletion. ends says that the transaction ends a
-// session, and own that the znode's owner sent it.
+// fits reports whether cause is right for a deletion. ends means that the transaction ends a session, and own that the
+// znode's owner sent it.
 func fits(cause byte, ends, own bool) bool {
 	switch cause {
 	case causeClosed, causeExpired, causeShimDied:

@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
+// This file decodes the records and pages that the servers store, without using their code, and summarizes them for
+// tests and reports.
+
 var errStored = errors.New("a stored record cannot be read")
 
 // logFormat is the first byte of a stored record or page, and valueFormat is the first byte of each value inside.
@@ -20,12 +23,12 @@ const (
 
 // stored is the decoded record and pages of one revision.
 type stored struct {
-	log   *logged // nil: no record
+	log   *logRecord // nil: no record
 	pages []*page
 }
 
-// logged is a record of the log.
-type logged struct {
+// logRecord is a record of the log.
+type logRecord struct {
 	zxid, before int64 // the last zxid of this record, and of the previous one
 	txns         []txn
 }
@@ -58,10 +61,10 @@ type step struct {
 	path  string
 	data  []byte
 	acl   []wire.ACL
-	owner int64 // of a znode, or the session that the step is about
-	// Of a session:
+	owner int64 // a znode's ephemeral owner, or the session that the step is about
+	// These are set for sessionSet.
 	epoch, timeout int64
-	cause          byte // of a departure
+	cause          byte // set for departureSet
 }
 
 // page is a part of the tree as it was at some zxid.
@@ -157,7 +160,7 @@ func (r *reader) within(read func(*reader)) {
 	r.failed = r.failed || inner.failed
 }
 
-func (r *reader) shared() string {
+func (r *reader) prefixedPath() string {
 	n := r.uvarint()
 	if n < 0 || n > int64(len(r.path)) {
 		r.failed = true
@@ -207,9 +210,9 @@ func (r *reader) node() node {
 	return n
 }
 
-func (r *reader) log() *logged {
+func (r *reader) log() *logRecord {
 	r.expect(logFormat)
-	l := &logged{zxid: r.uvarint()}
+	l := &logRecord{zxid: r.uvarint()}
 	r.uvarint() // the writer's term
 	r.uvarint() // the writer's number for the record
 	r.string()  // the writer's id
@@ -254,14 +257,14 @@ func (r *reader) step() step {
 	s := step{kind: kind(r.byte())}
 	switch s.kind {
 	case created:
-		s.path, s.owner, s.acl = r.shared(), r.varint(), r.aclOrOpen()
+		s.path, s.owner, s.acl = r.prefixedPath(), r.varint(), r.aclOrOpen()
 		s.data = r.data()
 	case deleted:
-		s.path = r.shared()
+		s.path = r.prefixedPath()
 	case dataSet:
-		s.path, s.data = r.shared(), r.data()
+		s.path, s.data = r.prefixedPath(), r.data()
 	case aclSet:
-		s.path, s.acl = r.shared(), r.aclOrOpen()
+		s.path, s.acl = r.prefixedPath(), r.aclOrOpen()
 	case sessionSet:
 		s.owner = r.varint()
 		s.timeout, s.epoch = r.sessionRecord()
@@ -270,7 +273,7 @@ func (r *reader) step() step {
 	case arrivalSet, departureSet, departureForgotten:
 		s.owner = r.varint()
 		r.varint() // since when
-		s.path = r.shared()
+		s.path = r.prefixedPath()
 		if s.kind != departureForgotten {
 			r.within(func(in *reader) { s.cause = in.byte() & 0xf })
 		}
@@ -293,11 +296,13 @@ func (r *reader) sessionRecord() (timeout, epoch int64) {
 
 func (r *reader) page() *page {
 	r.expect(logFormat)
-	p := &page{at: r.uvarint(), from: r.string(), to: r.string(), nodes: map[string]*node{}, sessions: map[int64]int64{}}
+	p := &page{
+		at: r.uvarint(), from: r.string(), to: r.string(), nodes: map[string]*node{}, sessions: map[int64]int64{},
+	}
 	for len(r.rest) > 0 {
 		switch r.byte() {
 		case 1:
-			path, creates, pzxid := r.shared(), r.varint(), r.varint()
+			path, creates, pzxid := r.prefixedPath(), r.varint(), r.varint()
 			r.within(func(in *reader) {
 				n := in.node()
 				n.creates, n.pzxid = int32(creates), pzxid
@@ -309,7 +314,7 @@ func (r *reader) page() *page {
 		case 3, 4: // arrivals and departures
 			r.varint()
 			r.varint()
-			r.shared()
+			r.prefixedPath()
 			r.string()
 		default:
 			r.failed = true
@@ -388,7 +393,7 @@ func Versions(h *History, path string) []Version {
 	return out
 }
 
-// Shown is the last zxid at some moment.
+// Shown is the last zxid of a record, with the revision and the time at which it was stored.
 type Shown struct {
 	Revision, Zxid int64
 	At             time.Duration

@@ -23,8 +23,8 @@ type Store struct {
 // New returns a working connection to st.
 func New(st journal.Store) *Store { return &Store{Store: st} }
 
-// patience is how long a call waits for a cut connection to be mended.
-const patience = time.Second
+// callTimeout is how long a call waits for a cut connection to be mended.
+const callTimeout = time.Second
 
 // Cut cuts the connection until Mend is called.
 func (s *Store) Cut() {
@@ -57,8 +57,8 @@ func (s *Store) open() {
 	}
 }
 
-// pass waits until the connection works. It returns store.ErrUnavailable if ctx ends first, or after Kill.
-func (s *Store) pass(ctx context.Context) error {
+// awaitConnection waits until the connection works. It returns store.ErrUnavailable if ctx ends first, or after Kill.
+func (s *Store) awaitConnection(ctx context.Context) error {
 	for {
 		s.mu.Lock()
 		dead, mended := s.dead, s.mended
@@ -80,13 +80,13 @@ func (s *Store) pass(ctx context.Context) error {
 // call makes a call whose request and response must both get through. It returns lost if only the response does not.
 func call[T any](ctx context.Context, s *Store, lost error, do func() (T, error)) (T, error) {
 	var none T
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := s.pass(ctx); err != nil {
+	if err := s.awaitConnection(ctx); err != nil {
 		return none, err
 	}
 	v, err := do()
-	if s.pass(ctx) != nil {
+	if s.awaitConnection(ctx) != nil {
 		return none, lost
 	}
 	return v, err
@@ -114,7 +114,7 @@ func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 // Watch implements store.Store.
 func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
 	return s.Store.Watch(ctx, from, func(c store.Change) error {
-		if err := s.pass(ctx); err != nil {
+		if err := s.awaitConnection(ctx); err != nil {
 			return err
 		}
 		return emit(c)
@@ -138,6 +138,8 @@ func (s *Store) Renew(ctx context.Context, ids []store.LeaseID) ([]store.LeaseID
 
 // Revoke implements store.Store.
 func (s *Store) Revoke(ctx context.Context, id store.LeaseID) error {
-	_, err := call(ctx, s, store.ErrUnavailable, func() (struct{}, error) { return struct{}{}, s.Store.Revoke(ctx, id) })
+	_, err := call(ctx, s, store.ErrUnavailable, func() (struct{}, error) {
+		return struct{}{}, s.Store.Revoke(ctx, id)
+	})
 	return err
 }

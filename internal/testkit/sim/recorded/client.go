@@ -16,16 +16,19 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
+// This file has the Client: first its connection loop, then the methods with which a test sends requests and injects
+// faults.
+
 // Client behaves like ZooKeeper's own client. It keeps one session, pings, moves to another server
 // when it loses its connection, and sets its watches again there.
 type Client struct {
 	Name    string
-	Timeout time.Duration // of its session
+	Timeout time.Duration // its session timeout
 	Auth    string        // "user:password" to authenticate with, or ""
 	Rec     *Recorder
 	// Dial connects to a server, and returns a log that names the server for package judge.
 	Dial func(context.Context) (net.Conn, *judge.Conn, error)
-	// Rest returns the delay between two connections, and Beat the interval between two pings.
+	// These return the delay between two connections, and the interval between two pings.
 	Rest, Beat func() time.Duration
 	// Meddle, if set, returns the frames to deliver in place of a frame from the server.
 	Meddle func(wire.Frame) []wire.Frame
@@ -42,26 +45,26 @@ type Client struct {
 
 	password []byte
 	zxid     int64
-	leaving  bool // closeSession was sent
+	closing  bool // closeSession was sent
 	conn     *connection
 }
 
-// Tally counts the answers that a client has received, except to pings.
+// Tally counts the replies that a client has received, except to pings.
 type Tally struct{ Answers, Writes int }
 
 // connection is the client's end of a connection.
 type connection struct {
 	net.Conn
-	log   *judge.Conn
-	asked int64 // the session that it asked to resume
-	xid   int32
-	waits []sent // requests that wait for a reply
-	heard time.Time
-	ready bool // established, and the first requests are sent
-	ended bool
+	log              *judge.Conn
+	requestedSession int64 // the session that it asked to resume
+	xid              int32
+	pending          []pendingRequest // requests that wait for a reply
+	lastReceivedAt   time.Time
+	ready            bool // established, and the first requests are sent
+	ended            bool
 }
 
-type sent struct {
+type pendingRequest struct {
 	op     wire.Op
 	answer chan<- Answer // nil if no caller waits; otherwise buffered so that it never blocks
 }
@@ -97,15 +100,16 @@ func (c *Client) connect(ctx context.Context) {
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	conn := &connection{Conn: socket, log: log, heard: time.Now()}
+	conn := &connection{Conn: socket, log: log, lastReceivedAt: time.Now()}
 	c.Set(func() {
 		ask := wire.ConnectRequest{
-			LastZxidSeen: c.zxid, Timeout: int32(c.Timeout.Milliseconds()), SessionID: c.Session, Password: c.password, HasReadOnly: true,
+			LastZxidSeen: c.zxid, Timeout: int32(c.Timeout.Milliseconds()), SessionID: c.Session,
+			Password: c.password, HasReadOnly: true,
 		}
 		if ask.Password == nil {
 			ask.Password = make([]byte, 16)
 		}
-		conn.asked = c.Session
+		conn.requestedSession = c.Session
 		c.Rec.open(log)
 		c.Rec.add(log, judge.Entry{Kind: judge.Asked, Session: c.Session, Zxid: c.zxid})
 		c.conn = conn
@@ -119,9 +123,9 @@ func (c *Client) connect(ctx context.Context) {
 	pinging.Wait()
 
 	c.Set(func() {
-		c.Rec.hear(log, judge.Entry{Kind: judge.Ended, Text: err.Error()}, func() {})
+		c.Rec.addReceived(log, judge.Entry{Kind: judge.Ended, Text: err.Error()}, func() {})
 		conn.ended = true
-		for _, s := range conn.waits {
+		for _, s := range conn.pending {
 			if s.answer != nil {
 				s.answer <- Answer{Lost: true}
 			}
@@ -134,19 +138,19 @@ func (c *Client) connect(ctx context.Context) {
 
 // read handles what the server sends until the connection ends.
 func (c *Client) read(conn *connection) error {
-	body, err := frame(conn)
+	body, err := readFrame(conn)
 	if err != nil {
 		return err
 	}
-	welcome, err := wire.DecodeConnectResponse(body)
+	response, err := wire.DecodeConnectResponse(body)
 	if err != nil {
 		return err
 	}
-	if err := c.welcome(conn, welcome); err != nil {
+	if err := c.handleConnectResponse(conn, response); err != nil {
 		return err
 	}
 	for {
-		raw, err := frame(conn)
+		raw, err := readFrame(conn)
 		if err != nil {
 			return err
 		}
@@ -161,12 +165,12 @@ func (c *Client) read(conn *connection) error {
 			frames = c.Meddle(frames[0])
 		}
 		for _, f := range frames {
-			c.got(conn, f)
+			c.handleFrame(conn, f)
 		}
 	}
 }
 
-func frame(r io.Reader) ([]byte, error) {
+func readFrame(r io.Reader) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
@@ -180,25 +184,25 @@ func frame(r io.Reader) ([]byte, error) {
 	return body, err
 }
 
-// welcome handles the server's response to a ConnectRequest. Requests wait until the response is
+// handleConnectResponse handles the server's response to a ConnectRequest. Requests wait until the response is
 // recorded, so that it precedes them in the log.
-func (c *Client) welcome(conn *connection, r wire.ConnectResponse) error {
+func (c *Client) handleConnectResponse(conn *connection, r wire.ConnectResponse) error {
 	c.mu.Lock()
-	conn.heard = time.Now()
+	conn.lastReceivedAt = time.Now()
 	if r.SessionID == 0 {
 		defer c.mu.Unlock()
-		c.Rec.hear(conn.log, judge.Entry{Kind: judge.Welcomed, Text: "expired"}, func() {})
-		if c.conn == conn && conn.asked == c.Session {
+		c.Rec.addReceived(conn.log, judge.Entry{Kind: judge.Welcomed, Text: "expired"}, func() {})
+		if c.conn == conn && conn.requestedSession == c.Session {
 			c.forget()
 		}
 		return errExpired
 	}
 	if c.conn == conn {
-		c.Session, c.password, c.leaving = r.SessionID, r.Password, false // any closeSession was lost
+		c.Session, c.password, c.closing = r.SessionID, r.Password, false // any closeSession was lost
 	}
 	conn.log.Session, conn.log.Timeout = r.SessionID, time.Duration(r.Timeout)*time.Millisecond
 	c.mu.Unlock()
-	c.Rec.hear(conn.log, judge.Entry{Kind: judge.Welcomed, Session: r.SessionID}, func() {
+	c.Rec.addReceived(conn.log, judge.Entry{Kind: judge.Welcomed, Session: r.SessionID}, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.conn != conn || conn.ended {
@@ -217,7 +221,7 @@ func (c *Client) welcome(conn *connection, r wire.ConnectResponse) error {
 
 // forget discards the session and its state. The caller holds c.mu.
 func (c *Client) forget() {
-	c.Session, c.password, c.zxid, c.leaving = 0, nil, 0, false
+	c.Session, c.password, c.zxid, c.closing = 0, nil, 0, false
 	c.Watches = rearm.New()
 }
 
@@ -228,7 +232,7 @@ func (c *Client) send(conn *connection, op wire.Op, ch chan<- Answer) {
 		conn.xid++
 		xid = conn.xid
 	}
-	conn.waits = append(conn.waits, sent{op, ch})
+	conn.pending = append(conn.pending, pendingRequest{op, ch})
 	c.Rec.add(conn.log, judge.Entry{Kind: judge.Sent, Xid: xid, Op: op})
 	_ = conn.SetWriteDeadline(time.Now().Add(c.Timeout))
 	if _, err := conn.Write(op.Frame(xid)); err != nil {
@@ -236,12 +240,12 @@ func (c *Client) send(conn *connection, op wire.Op, ch chan<- Answer) {
 	}
 }
 
-// got handles a frame from the server.
-func (c *Client) got(conn *connection, f wire.Frame) {
+// handleFrame handles a frame from the server.
+func (c *Client) handleFrame(conn *connection, f wire.Frame) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.Rec.hear(conn.log, judge.Entry{Kind: judge.Got, Frame: f}, func() {})
-	conn.heard = time.Now()
+	c.Rec.addReceived(conn.log, judge.Entry{Kind: judge.Got, Frame: f}, func() {})
+	conn.lastReceivedAt = time.Now()
 	if c.conn != conn {
 		return // abandoned
 	}
@@ -254,11 +258,11 @@ func (c *Client) got(conn *connection, f wire.Frame) {
 		}
 		return
 	}
-	if len(conn.waits) == 0 {
+	if len(conn.pending) == 0 {
 		return // the judge reports this
 	}
-	s := conn.waits[0]
-	conn.waits = conn.waits[1:]
+	s := conn.pending[0]
+	conn.pending = conn.pending[1:]
 	c.Watches.Answered(s.op, f.Err)
 	if s.op.Code != wire.Ping {
 		c.Tally.Answers++
@@ -303,9 +307,9 @@ func (c *Client) ping(ctx context.Context, conn *connection) {
 		c.Set(func() {
 			switch {
 			case c.Frozen:
-			case time.Since(conn.heard) > c.Timeout*2/3:
+			case time.Since(conn.lastReceivedAt) > c.Timeout*2/3:
 				_ = conn.Close()
-			case conn.ready && !c.leaving:
+			case conn.ready && !c.closing:
 				c.send(conn, wire.Op{Code: wire.Ping}, nil)
 			}
 		})
@@ -321,11 +325,11 @@ func (c *Client) Ask(ops ...wire.Op) bool {
 
 // sendAll implements Ask. The caller holds c.mu.
 func (c *Client) sendAll(ch chan<- Answer, ops []wire.Op) bool {
-	if c.conn == nil || !c.conn.ready || c.Frozen || c.leaving {
+	if c.conn == nil || !c.conn.ready || c.Frozen || c.closing {
 		return false
 	}
 	for _, op := range ops {
-		c.leaving = c.leaving || op.Code == wire.CloseSession
+		c.closing = c.closing || op.Code == wire.CloseSession
 		c.send(c.conn, op, ch)
 	}
 	return true
@@ -411,7 +415,7 @@ func (c *Client) idle() bool {
 	if c.conn == nil || !c.conn.ready {
 		return false
 	}
-	for _, s := range c.conn.waits {
+	for _, s := range c.conn.pending {
 		if s.op.Code != wire.Ping {
 			return false
 		}

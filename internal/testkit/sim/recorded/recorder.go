@@ -14,30 +14,30 @@ type Recorder struct {
 	// Aftermath is how long the effects of a fault, such as elections and back-offs, may last.
 	Aftermath time.Duration
 
-	start time.Time
-	told  chan struct{} // size 1: signals a kept entry; nil if the recorder keeps none
+	start      time.Time
+	heldSignal chan struct{} // size 1; signals a held entry; nil if the recorder holds none back
 
-	mu      sync.Mutex
-	seq     judge.Seq
-	history judge.History
-	notes   []judge.Note
-	trouble map[string]time.Duration // the start of each current fault
-	kept    []kept
+	mu          sync.Mutex
+	seq         judge.Seq
+	history     judge.History
+	notes       []judge.Note
+	faultStarts map[string]time.Duration // the start of each current fault
+	held        []heldEntry
 }
 
-// kept is an entry that a client has received, but that is not yet in the history.
-type kept struct {
+// heldEntry is an entry that a client has received, but that is not yet in the history.
+type heldEntry struct {
 	conn  *judge.Conn
 	entry judge.Entry
 	after func() // called when it is released
 }
 
-// NewRecorder returns a Recorder. It records what clients receive at once or, if keeps is true,
+// NewRecorder returns a Recorder. It records what clients receive at once or, if holdBack is true,
 // holds it back until Release.
-func NewRecorder(keeps bool) *Recorder {
-	r := &Recorder{start: time.Now(), trouble: map[string]time.Duration{}}
-	if keeps {
-		r.told = make(chan struct{}, 1)
+func NewRecorder(holdBack bool) *Recorder {
+	r := &Recorder{start: time.Now(), faultStarts: map[string]time.Duration{}}
+	if holdBack {
+		r.heldSignal = make(chan struct{}, 1)
 	}
 	return r
 }
@@ -85,38 +85,38 @@ func (r *Recorder) add(c *judge.Conn, e judge.Entry) {
 	})
 }
 
-// hear records what a client has received, and calls after once the entry is in the history.
-func (r *Recorder) hear(c *judge.Conn, e judge.Entry, after func()) {
-	if r.told == nil {
+// addReceived records what a client has received, and calls after once the entry is in the history.
+func (r *Recorder) addReceived(c *judge.Conn, e judge.Entry, after func()) {
+	if r.heldSignal == nil {
 		r.add(c, e)
 		after()
 		return
 	}
 	r.mu.Lock()
 	e.At, e.Time = r.Now(), time.Now().UnixMilli()
-	r.kept = append(r.kept, kept{c, e, after})
+	r.held = append(r.held, heldEntry{c, e, after})
 	r.mu.Unlock()
 	select {
-	case r.told <- struct{}{}:
+	case r.heldSignal <- struct{}{}:
 	default:
 	}
 }
 
 // Told returns a channel that signals when an entry has been held back.
-func (r *Recorder) Told() <-chan struct{} { return r.told }
+func (r *Recorder) Told() <-chan struct{} { return r.heldSignal }
 
 // Kept returns the number of entries that are held back.
 func (r *Recorder) Kept() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.kept)
+	return len(r.held)
 }
 
 // Release adds the first n held-back entries to the history.
 func (r *Recorder) Release(n int) {
 	r.mu.Lock()
-	list := r.kept[:n]
-	r.kept = r.kept[n:]
+	list := r.held[:n]
+	r.held = r.held[n:]
 	for i := range list {
 		r.seq++
 		list[i].entry.Seq = r.seq
@@ -132,8 +132,8 @@ func (r *Recorder) Release(n int) {
 func (r *Recorder) Begin(what string) {
 	r.Note(what + " begins")
 	r.Do(func(_ judge.Seq, at time.Duration) {
-		if _, ok := r.trouble[what]; !ok {
-			r.trouble[what] = at
+		if _, ok := r.faultStarts[what]; !ok {
+			r.faultStarts[what] = at
 		}
 	})
 }
@@ -142,9 +142,9 @@ func (r *Recorder) Begin(what string) {
 func (r *Recorder) End(what string) {
 	r.Note(what + " ends")
 	r.Do(func(_ judge.Seq, at time.Duration) {
-		if from, ok := r.trouble[what]; ok {
+		if from, ok := r.faultStarts[what]; ok {
 			r.history.Trouble = append(r.history.Trouble, judge.Span{From: from, To: at + r.Aftermath})
-			delete(r.trouble, what)
+			delete(r.faultStarts, what)
 		}
 	})
 }
