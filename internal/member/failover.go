@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
@@ -21,6 +22,13 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/transport"
 )
+
+// This file starts an election as soon as the leader's process has died, instead of after raft's timeout of two to four
+// seconds. Each follower keeps an idle connection to the leader's peer port. When that closes and the port refuses a
+// new one, the follower asks the other voters to confirm the crash, and campaigns if a majority does.
+//
+// This only makes an election start sooner, so raft's safety does not depend on it. A member that a firewall has cut
+// off never starts one by itself.
 
 const (
 	// WitnessPath is the endpoint at which a follower asks another one whether the leader's port refuses it, too.
@@ -218,4 +226,28 @@ func serveWitness(w http.ResponseWriter, r *http.Request, e *embedded.Server) {
 func testify(e *embedded.Server) testimony {
 	id, _ := types.IDFromString(e.ID()) // it is valid
 	return testimony{ID: id, Committed: e.Committed()}
+}
+
+// hurryElection makes a member without a leader ask for votes sooner than raft's election timeout would. Call it on evidence
+// that an election can succeed now. Each attempt ends the one before, which may only be slow, so hurryElection makes just
+// three, and then leaves raft time for an undisturbed one. It returns after that, or as soon as there is a leader.
+func hurryElection(ctx context.Context, s *embedded.Server) {
+	elected := s.LeaderChanged()
+	leaderless := func(d time.Duration) bool {
+		select {
+		case <-time.After(d):
+			return s.Leader() == ""
+		case <-elected:
+		case <-s.Stopped():
+		case <-ctx.Done():
+		}
+		return false
+	}
+	for d := timeouts.Election / 16; d <= timeouts.Election/4; d *= 2 {
+		if !leaderless(d + rand.N(d)) { // at random, so that the members do not split the vote
+			return
+		}
+		s.PreVote(ctx)
+	}
+	leaderless(2 * timeouts.Election)
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/member/transport"
 )
 
+// This file transfers leadership to another member when the leader stops, is asked to resign, or is held up by its disk
+// or its database.
+
 const (
 	// stopTimeout is how long a stopping leader tries to hand leadership over. The others may be stopping, too.
 	stopTimeout = time.Second

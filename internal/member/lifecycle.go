@@ -3,9 +3,14 @@ package member
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
+
+	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
@@ -258,4 +263,194 @@ func (s *Server) Err() error {
 		return err
 	}
 	return errors.New("the embedded etcd has stopped; its last log lines say why")
+}
+
+// awaitStep greets the others until this empty server may found or join a quorum.
+func (m *member) awaitStep(ctx context.Context) (bootstrap.Step, error) {
+	var last bootstrap.Step
+	for since := time.Now(); ; {
+		step := m.nextStep(ctx)
+		if !step.Equal(last) {
+			last, since = step, time.Now()
+		} else if time.Since(since) >= step.Patience {
+			switch step.Action {
+			case bootstrap.Found, bootstrap.Join:
+				return step, nil
+			case bootstrap.Ask:
+				step.Reason = askToJoin(ctx, m.peers, m.Greeting(), step.From)
+			case bootstrap.Wait:
+			}
+		}
+		if step.Reason != "" && ctx.Err() == nil {
+			m.waiting.report(step.Reason)
+		}
+		if err := m.waiting.pause(ctx); err != nil {
+			return step, err
+		}
+	}
+}
+
+func (m *member) nextStep(ctx context.Context) bootstrap.Step {
+	self := m.Greeting()
+	callers := m.callers(self)
+	self.Called = len(callers) > 0
+	m.stored.Store(self)
+	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
+	return bootstrap.ForEmpty(self, others)
+}
+
+// follow sets etcd up to found or join a quorum as step says, and updates the greeting to match.
+func (m *member) follow(step bootstrap.Step) error {
+	g := *m.stored.Load()
+	cluster := types.URLsMap{m.own.Name: m.own.Advertise} // a founder is alone, and the others join later
+	if step.Action == bootstrap.Join {
+		g.Quorum, g.Token, g.Members = step.From.Quorum, step.From.Token, step.From.Members
+		var err error
+		if cluster, err = m.clusterOf(g.Members); err != nil {
+			return err
+		}
+	} else {
+		g.Token = rand.Text()
+		g.Quorum = g.Token // a placeholder until etcd derives the cluster ID from the token
+	}
+	m.cluster.Members, m.cluster.URLs, m.cluster.Token = cluster, cluster[m.own.Name], g.Token
+	m.cluster.Join = step.Action == bootstrap.Join
+	g.Former, g.Called = false, false
+	m.stored.Store(&g)
+	return nil
+}
+
+// clusterOf converts members to etcd's initial cluster. It keeps the URLs exactly as the other members spell them.
+func (m *member) clusterOf(members []bootstrap.Member) (cluster types.URLsMap, err error) {
+	cluster = types.URLsMap{}
+	for _, known := range members {
+		name := known.Name
+		if known.At(m.stored.Load().Own()) {
+			name = m.own.Name
+		} else if name == "" || name == m.own.Name || cluster[name] != nil {
+			name = known.ID
+		}
+		if cluster[name], err = types.NewURLs(known.URLs); err != nil {
+			return nil, fmt.Errorf("%w: member %s: %w", fault.ErrCluster, known.ID, err)
+		}
+	}
+	return cluster, nil
+}
+
+// turnPatience is how long a member lets members with newer data go first.
+const turnPatience = 10 * time.Second
+
+// standing judges the member's data by a round of greetings, while it does not serve.
+func (m *member) standing(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.Standing {
+	s := bootstrap.Judge(self, others)
+	if s != (bootstrap.Standing{}) {
+		return s
+	}
+	if s.Wait = bootstrap.Turn(self, others); s.Wait != "" && m.outOfTurn.IsZero() {
+		m.outOfTurn = time.Now()
+	}
+	if time.Since(m.outOfTurn) > turnPatience {
+		s.Wait = ""
+	}
+	return s
+}
+
+// retire records that the data must not be served again. It returns the error with which a running member ends.
+func (m *member) retire(why bootstrap.Retirement) error {
+	end := fmt.Errorf("%s; %w", why.Reason, fault.ErrRestart)
+	if why.Removed && why.Lost == nil { // otherwise it must stay up, so that the quorum learns of the loss
+		end = m.removedError()
+	}
+	return cmp.Or(m.Dir.Retire(why), end)
+}
+
+// retireIfRefused returns the error with which the member ends if the others have refused its etcd, and otherwise nil.
+// It may ask them, for 3 s at most.
+func (m *member) retireIfRefused(e *embedded.Server) error {
+	switch {
+	case e.Contradicted():
+		return m.retire(bootstrap.Retirement{
+			Reason: "this member's disk was rolled back: it lacks writes that it had acknowledged", Unsure: true,
+		})
+	case e.Crash() == nil && m.changes.Removed():
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		self := m.Greeting()
+		s := bootstrap.Judge(self, m.peers.GreetAll(ctx, m.othersOf(self))) // raft does not say what is lost
+		return m.retire(*cmp.Or(s.Retire, &bootstrap.Removal))
+	}
+	return nil
+}
+
+const (
+	// greetInterval is the time between two rounds of greetings while a member starts.
+	greetInterval = 100 * time.Millisecond
+	// explainInterval is that time while etcd runs without a leader.
+	explainInterval = 250 * time.Millisecond
+	// A reason to wait is first logged after firstLogDelay, and then once every reminderInterval.
+	firstLogDelay, reminderInterval = 2 * time.Second, time.Minute
+)
+
+// waiting reports why a member does not serve yet.
+type waiting struct {
+	log    zerolog.Logger
+	tell   func(string) // may be nil
+	reason string
+	due    time.Time // when to log next
+}
+
+func (w *waiting) report(reason string) {
+	if reason != w.reason {
+		w.reason, w.due = reason, time.Now().Add(firstLogDelay)
+		if w.tell != nil {
+			w.tell(reason)
+		}
+	}
+	if time.Now().After(w.due) {
+		w.due = time.Now().Add(reminderInterval)
+		w.log.Warn().Msg("waiting: " + reason)
+	}
+}
+
+// pause waits for the next round of greetings.
+func (w *waiting) pause(ctx context.Context) error {
+	if err := timeouts.Sleep(ctx, greetInterval); err != nil {
+		return fmt.Errorf("%s: %w", w.reason, err)
+	}
+	return nil
+}
+
+// await greets the others repeatedly until judge returns no reason to wait.
+func (m *member) await(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) string) error {
+	for {
+		self := m.Greeting()
+		others := m.greetAtStart(ctx, self)
+		reason := judge(self, others)
+		if reason == "" {
+			return ctx.Err()
+		}
+		m.waiting.report(reason)
+		if err := m.waiting.pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// whileUnready waits until etcd serves. Meanwhile it passes each round of greetings to judge, which may give up.
+func (m *member) whileUnready(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) (giveUp bool),
+) (gaveUp bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var greeting sync.WaitGroup
+	greeting.Go(func() {
+		defer cancel()
+		for !gaveUp && timeouts.Sleep(ctx, explainInterval) == nil {
+			self := m.Greeting()
+			others := m.peers.GreetAll(ctx, m.othersOf(self))
+			gaveUp = ctx.Err() == nil && judge(self, others)
+		}
+	})
+	err = m.etcd.Load().AwaitReady(ctx)
+	cancel()
+	greeting.Wait()
+	return gaveUp && errors.Is(err, context.Canceled), err
 }

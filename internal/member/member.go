@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
+	etcdtransport "go.etcd.io/etcd/client/pkg/v3/transport"
 
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/member/peers"
-	peerclient "github.com/hquorum/hquorum/internal/member/transport"
+	"github.com/hquorum/hquorum/internal/member/transport"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
@@ -32,9 +32,9 @@ type member struct {
 	resigning chan struct{} // see Resign
 
 	// The port stays open from the first check on.
-	tls   transport.TLSInfo
-	peers *peerclient.Client
-	port  *peerclient.Server
+	tls   etcdtransport.TLSInfo
+	peers *transport.Client
+	port  *transport.Server
 
 	data      *datadir.Summary      // nil for an empty server, and for data that cannot be used
 	retired   *bootstrap.Retirement // why the data cannot be used; with data, it is Unsure
@@ -113,11 +113,11 @@ func (m *member) openPort() (err error) {
 	if m.tls, err = m.Member.Credentials(m.Dir.Path, hosts); err != nil {
 		return err
 	}
-	if m.peers, err = peerclient.NewClient(m.Member, m.tls); err != nil {
+	if m.peers, err = transport.NewClient(m.Member, m.tls); err != nil {
 		return err
 	}
 	m.peers.From = self.URL
-	m.port, err = peerclient.NewServer(peerclient.ServerConfig{Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting})
+	m.port, err = transport.NewServer(transport.ServerConfig{Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting})
 	if m.checker.Peers = m.peers; err == nil {
 		m.Member.Warn(m.own, m.Log)
 	}
@@ -146,7 +146,7 @@ func (m *member) attach(e *embedded.Server) {
 	})
 	m.past.Store(trackGenerations(e, m.data))
 	m.etcd.Store(e)
-	m.port.Attach(&peerclient.Etcd{Handler: routes, Quorum: e.Quorum()})
+	m.port.Attach(&transport.Etcd{Handler: routes, Quorum: e.Quorum()})
 	if len(e.Members()) == 1 { // it needs nobody's vote
 		go raft.hurry()
 	}

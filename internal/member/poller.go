@@ -3,6 +3,7 @@ package member
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,7 +14,55 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
+	"github.com/hquorum/hquorum/internal/memberstatus"
 )
+
+// This file polls the other servers of a quorum once a second. Each round probes every member at its peer port, and
+// needs no majority. `hquorum quorum`, `member list`, the doctor and the dashboard all read the result from
+// Poller.Members.
+
+// PeerState is what one server knows of a member of its quorum, or of itself. Every view of the members is made from it.
+type PeerState struct {
+	// Member is etcd's record. A server on an external etcd has only a Name.
+	bootstrap.Member
+	Self, Leader bool
+	// Problem says why the member does not count as present. Since is when it was first found missing.
+	Problem string
+	Since   time.Time
+	// Greeting is nil unless the member is present, and has a peer port.
+	Greeting *bootstrap.Handshake
+	// Open means that the quorum is switching to a member list, and still reaches this member without TLS.
+	Open bool
+}
+
+// Label returns the member's name, or its address if it has never started.
+func (m PeerState) Label() string {
+	if m.Name == "" && len(m.URLs) > 0 {
+		return bootstrap.Address(m.URLs[0])
+	}
+	return m.Name
+}
+
+// Unlisted reports whether the others who are present all have a member list, and m is in none of them.
+func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
+	for _, other := range all {
+		g := other.Greeting
+		if g == nil || other.ID == m.ID {
+			continue
+		}
+		if len(g.List) == 0 || slices.ContainsFunc(g.List, m.At) {
+			return false
+		}
+		unlisted = true
+	}
+	return unlisted
+}
+
+// Judge returns the member's condition, given its last report or nil.
+func (m PeerState) Judge(r *memberstatus.Report) membership.Condition {
+	g := cmp.Or(m.Greeting, &bootstrap.Handshake{})
+	return memberstatus.Evaluate(memberstatus.Evidence{Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r})
+}
 
 const refuses = "refuses connections"
 
@@ -155,4 +204,75 @@ func (p *Poller) Members() (all []PeerState) {
 		all = append(all, m)
 	}
 	return all
+}
+
+// Distance returns the round trip to the nearest members that make a majority with this one, or 0 if it is unknown.
+// It is quick.
+func (p *Poller) Distance() time.Duration { return time.Duration(p.distance.Load()) }
+
+// measure takes a round of greetings into account. The fastest round counts, because load only ever adds time. It ages
+// within minutes, so that a network may become slower.
+func (p *Poller) measure(self *bootstrap.Handshake, others []bootstrap.Reply) {
+	var trips []time.Duration
+	for _, r := range others {
+		if r.NotIn(self.Quorum) == "" {
+			trips = append(trips, r.Took)
+		}
+	}
+	needed := len(self.Members) / 2
+	if needed == 0 || len(trips) < needed {
+		return
+	}
+	slices.Sort(trips)
+	before := cmp.Or(p.Distance(), trips[needed-1])
+	p.distance.Store(int64(min(trips[needed-1], before+before/256)))
+}
+
+// flushMemory is how long a round counts. That bridges a lost greeting or an election. A member that is cut off has
+// still forgotten the slow disks before its limit of silence.
+const flushMemory = timeouts.Silence / 2
+
+// flush is what a round has found.
+type flush struct {
+	took time.Duration
+	at   time.Time
+}
+
+// Flush returns the latest bootstrap.Handshake.QuorumFlush, or 0 if no recent round had one. It is quick.
+func (p *Poller) Flush() time.Duration {
+	if f := p.flush.Load(); f != nil && time.Since(f.at) < flushMemory {
+		return f.took
+	}
+	return 0
+}
+
+func (p *Poller) noteFlush(took time.Duration) {
+	if took > 0 {
+		p.flush.Store(&flush{took, time.Now()})
+	}
+}
+
+// reachTimeout outlasts the usual DNS caches. After it, a member that still has not called is no reason to wait.
+const reachTimeout = 2 * time.Minute
+
+// Unreached returns a function that says whether a member that has just started is still out of reach for a running
+// voter, which may know only its former address. The two could not serve together, so it is too early to stop the
+// third. Members that are down do not count. Once the function has returned nil, it always does.
+func (p *Poller) Unreached() func() error {
+	var reached atomic.Bool
+	began := time.Now()
+	return func() error {
+		if p.Quorum == nil || reached.Load() || time.Since(began) > reachTimeout {
+			return nil
+		}
+		for _, m := range p.Members() {
+			runs := m.Problem == "" && (m.Greeting == nil || m.Greeting.Runs) // nil: it has yet to be greeted
+			if runs && !m.Self && !m.Learner && !slices.ContainsFunc(m.URLs, p.Quorum.CalledBy) {
+				return fmt.Errorf("%s has not reached this member yet (does DNS still have its former address?)",
+					m.Label())
+			}
+		}
+		reached.Store(true)
+		return nil
+	}
 }

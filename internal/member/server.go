@@ -12,12 +12,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/api/v3/version"
 
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 	"github.com/hquorum/hquorum/internal/etcd/proposal"
+	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
@@ -190,4 +192,52 @@ func (s *Server) Close() error {
 		err = nil // how a client without a connection says that it was open
 	}
 	return errors.Join(err, s.Etcd.Close(), s.member.closePort())
+}
+
+// Config describes a server with an embedded etcd. backend.EmbeddedConfig describes most of its fields.
+type Config struct {
+	Dir    datadir.Dir
+	Member peers.Options
+	// Journal means that the server may use a journal. JournalDir is its place, if that is outside of Dir.
+	Journal      bool
+	JournalDir   string
+	Quota        int64
+	MaxBuffer    int
+	UnsafeNoSync bool
+	Turn         time.Duration // a member's, to defragment; 0 means the default
+	Waiting      func(reason string)
+	NoMajority   func(reason string)
+	Log          zerolog.Logger
+}
+
+func (c Config) etcdConfig(cluster *embedded.Cluster, checker *integrityChecker) embedded.Config {
+	config := embedded.Config{
+		Dir: c.Dir.Etcd(), Quota: c.Quota, MaxBuffer: c.MaxBuffer, UnsafeNoSync: c.UnsafeNoSync, Journal: c.Journal,
+		Cluster: cluster, Log: c.Log,
+	}
+	if checker != nil {
+		config.MaySend = checker.MaySend
+	}
+	return config
+}
+
+// startAlone starts an etcd that has no port.
+func startAlone(ctx context.Context, c Config, checker *integrityChecker) (*embedded.Server, error) {
+	if _, err := c.Dir.Prepare(); err != nil {
+		return nil, err
+	}
+	e, err := embedded.Start(c.etcdConfig(nil, checker))
+	if err != nil {
+		return nil, embedded.StartError(c.Dir.Etcd(), err)
+	}
+	if n := len(e.Members()); n > 1 {
+		err = fmt.Errorf("%w: the data in %s belongs to one of %d members; set --members as on the others",
+			fault.ErrCluster, c.Dir.Etcd(), n)
+	} else {
+		err = e.AwaitReady(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	return e, nil
 }

@@ -1,4 +1,4 @@
-// Package fitness decides whether a member works, and when a server steps aside. It does no I/O.
+// Package memberstatus decides whether a member works, and when a slow server steps aside. It does no I/O.
 package memberstatus
 
 import (

@@ -1,8 +1,3 @@
-// Package reach decides to which addresses of a server hquorum may connect on its own initiative.
-//
-// Any client can write any name into a znode. So hquorum connects only to the machine that the client's own
-// connection comes from, and to networks that the operator has listed. Crash detection and the doctor's checks
-// follow this rule.
 package dialer
 
 import (
@@ -10,6 +5,11 @@ import (
 	"net/netip"
 	"slices"
 )
+
+// This file decides to which addresses of a server hquorum may connect on its own initiative.
+//
+// Any client can write any name into a znode. So hquorum connects only to the machine that the client's own connection
+// comes from, and to networks that the operator has listed. Crash detection and the doctor's checks follow this rule.
 
 // AllowedAddresses selects from resolved, the addresses of a server's name, those to which hquorum may connect. It
 // returns them in named, the client's own address first. client is the source address of the server's

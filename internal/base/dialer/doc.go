@@ -1,7 +1,8 @@
-// Package dns keeps slow and dead name servers from breaking connections.
+// Package dialer helps to make outgoing connections. It keeps slow and dead name servers from breaking them, and
+// decides to which addresses of a server hquorum may connect.
 //
-// WithTimeout leaves look-ups out of a time limit, in any program. Install changes how the whole process looks names
-// up, because that is the only way to reach the dialer of an embedded etcd. Go's resolver still reads the hosts file
-// and applies the search list; this package only carries its questions. Everything except InstallResolver is safe for
-// concurrent use.
+// WithTimeout excludes DNS lookups from a time limit, in any program. InstallResolver changes how the whole process
+// resolves names, because that is the only way to reach the dialer of an embedded etcd. Go's resolver still reads the
+// hosts file and applies the search list; this package only transports its queries. Everything except InstallResolver
+// is safe for concurrent use.
 package dialer

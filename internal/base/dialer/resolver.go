@@ -1,14 +1,22 @@
 package dialer
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // process is the memory of net.DefaultResolver.
@@ -96,4 +104,215 @@ func (m *message) found() bool { return m != nil && m.RCode == dnsmessage.RCodeS
 // conclusive reports whether m is about the name, rather than about the name server's own trouble.
 func (m *message) conclusive() bool {
 	return m.found() || m != nil && m.RCode == dnsmessage.RCodeNameError
+}
+
+const (
+	// refreshWait is how long after a refresh has begun a look-up still prefers to wait for it.
+	refreshWait = 20 * time.Millisecond
+	// refreshInterval is the least time between two refreshes of an answer.
+	refreshInterval = 500 * time.Millisecond
+	// maxRemembered limits the hosts and the answers. A quorum needs a few dozen.
+	maxRemembered = 1024
+)
+
+// memory holds the last good answers about some hosts. Look-ups refresh them.
+type memory struct {
+	servers *servers
+	// unresolved, if set, is told each name for which no IPv4 address was found.
+	unresolved func(name string)
+
+	mu      sync.Mutex
+	hosts   map[string]bool // in lower case, with a final dot
+	entries map[question]*entry
+}
+
+type entry struct {
+	answer    *message      // nil before the first one
+	asked     time.Time     // when the last refresh began
+	refreshed chan struct{} // closed when that refresh has ended
+}
+
+func newMemory(s *servers) *memory {
+	return &memory{servers: s, hosts: map[string]bool{}, entries: map[question]*entry{}}
+}
+
+func (m *memory) remember(address string) {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		host = address
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.hosts) < maxRemembered {
+		m.hosts[strings.ToLower(strings.TrimSuffix(host, "."))+"."] = true
+	}
+}
+
+// wanted reports whether the answer to q is worth remembering: if it is about one of the hosts, with any suffix of the
+// search list, or a reverse look-up, which etcd makes to check a member's own certificate. m.mu is held.
+func (m *memory) wanted(q question) bool {
+	for host := range m.hosts {
+		if strings.HasPrefix(q.name, host) || q.kind == dnsmessage.TypePTR {
+			return len(m.entries) < maxRemembered
+		}
+	}
+	return false
+}
+
+// answer returns the answer to query, or nil.
+func (m *memory) answer(ctx context.Context, server string, query *message) *message {
+	e, remembered := m.refresh(server, query)
+	if !remembered {
+		return m.servers.ask(server, query)
+	}
+	var late <-chan time.Time
+	if e.answer.conclusive() {
+		late = time.After(refreshWait - time.Since(e.asked))
+	}
+	select {
+	case <-e.refreshed:
+	case <-late:
+	case <-ctx.Done():
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.entries[query.question].answer
+}
+
+// refresh asks the name servers in the background if the answer is one to remember, and returns its entry. A refresh
+// outlives its look-up, so that a late answer serves the next one.
+func (m *memory) refresh(server string, query *message) (_ entry, remembered bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.entries[query.question]
+	switch {
+	case e == nil && !m.wanted(query.question):
+		return entry{}, false
+	case e == nil:
+		e = &entry{}
+		m.entries[query.question] = e
+	case time.Since(e.asked) < refreshInterval:
+		return *e, true
+	}
+	refreshed := make(chan struct{})
+	e.asked, e.refreshed = time.Now(), refreshed
+	go func() {
+		defer close(refreshed)
+		answer := m.servers.ask(server, query)
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		// A name server that has lost its zone denies that the name exists.
+		if answer.found() || !e.answer.conclusive() {
+			e.answer = answer
+		}
+	}()
+	return *e, true
+}
+
+const (
+	// turn is how long a name server may be silent before the next one is asked.
+	turn = 2 * time.Second
+	// shortTurn is the turn of a name server that was silent before. A search list needs several answers in a row.
+	shortTurn = 50 * time.Millisecond
+	// maxServers is how many name servers the system's resolver uses.
+	maxServers = 3
+	// maxPacketBytes exceeds the size that Go's resolver asks for.
+	maxPacketBytes = 4 << 10
+)
+
+// servers asks the name servers.
+type servers struct {
+	list func() []string // their addresses, in order
+	dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+	silent sync.Map // the addresses of those that have missed a turn, and not answered since
+}
+
+// configured returns the system's name servers.
+func configured() (all []string) {
+	text, _ := os.ReadFile("/etc/resolv.conf") // without it, only the resolver's own choice is asked
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); len(f) > 1 && f[0] == "nameserver" && len(all) < maxServers {
+			if _, err := netip.ParseAddr(f[1]); err == nil {
+				all = append(all, net.JoinHostPort(f[1], "53"))
+			}
+		}
+	}
+	return all
+}
+
+// ask sends query to first, and then to the other servers in turn, until one gives a conclusive answer. An answer
+// still counts after its turn. ask returns nil if there is none.
+func (s *servers) ask(first string, query *message) (answer *message) {
+	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
+	answers, late := make(chan *message, len(order)), 0
+	for _, server := range order {
+		limit := turn
+		if _, silent := s.silent.Load(server); silent {
+			limit = shortTurn
+		}
+		go func() { answers <- s.exchange(server, query) }()
+		select {
+		case got := <-answers:
+			if answer = cmp.Or(got, answer); answer.conclusive() {
+				return answer
+			}
+		case <-time.After(limit):
+			s.silent.Store(server, true)
+			late++
+		}
+	}
+	for ; late > 0 && !answer.conclusive(); late-- {
+		answer = cmp.Or(<-answers, answer)
+	}
+	return answer
+}
+
+// exchange returns one server's answer, or nil. It outlives the look-up, because a late answer shows that the server
+// is back.
+func (s *servers) exchange(server string, query *message) *message {
+	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Silence)
+	defer cancel()
+	c, err := s.dial(ctx, "udp", server)
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	if _, err := c.Write(query.packet); err != nil {
+		return nil
+	}
+	for packet := make([]byte, maxPacketBytes); ; {
+		n, err := c.Read(packet)
+		if err != nil {
+			return nil
+		}
+		// Anybody can send a packet, so one that does not match the query is ignored.
+		if m := parse(packet[:n]); m != nil && m.Response && m.ID == query.ID && m.question == query.question {
+			s.silent.Delete(server)
+			return m
+		}
+	}
+}
+
+// watchOwnName returns a function that takes the names that do not resolve, and warns once if one is the machine's.
+// Other programs may know that name from the C library's module myhostname, which a static binary lacks.
+func watchOwnName(hostname string, addresses func() ([]net.Addr, error), warn func(string)) func(name string) {
+	advise := sync.OnceFunc(func() {
+		ip := net.IPv4(127, 0, 0, 1)
+		all, _ := addresses() // an error is like having none
+		for _, a := range all {
+			if own, ok := a.(*net.IPNet); ok && own.IP.IsGlobalUnicast() && own.IP.To4() != nil {
+				ip = own.IP
+				break
+			}
+		}
+		warn(fmt.Sprintf("this machine's own name does not resolve: add a line such as `%s %s` to /etc/hosts",
+			ip, hostname))
+	})
+	return func(name string) {
+		if strings.EqualFold(name, hostname+".") {
+			advise()
+		}
+	}
 }

@@ -1,3 +1,9 @@
+// Package input reads the text that people write for hquorum: configurations, passwords, certificates, scripts
+// and environment variables, whichever program saved them.
+//
+// It removes a byte order mark, and converts UTF-16 that has one to UTF-8. Text in a non-Unicode encoding is left
+// unchanged, because nothing in such a file identifies its code page. Callers that use its values should reject it
+// with the error of Check.
 package input
 
 import (
@@ -10,6 +16,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/spf13/pflag"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -96,4 +103,44 @@ func ReadSecret(path string) (string, error) {
 	}
 	first, _, _ := strings.Cut(string(text), "\n")
 	return first, nil
+}
+
+// LookupEnv is like os.LookupEnv, but strips a leading byte order mark and trailing line ends. Environment
+// files, and secrets created with echo, leave those in a value.
+func LookupEnv(name string) (string, bool) {
+	value, ok := os.LookupEnv(name)
+	return strings.TrimRight(strings.TrimPrefix(value, "\ufeff"), "\r\n"), ok
+}
+
+// EnvName returns the name of a flag's environment variable.
+func EnvName(flag string) string {
+	return "HQUORUM_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// FillFlags sets each flag that was not given on the command line from its environment variable.
+func FillFlags(flags *pflag.FlagSet, lookup func(string) (string, bool)) (err error) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		value, _ := lookup(EnvName(f.Name))
+		if err != nil || value == "" || f.Changed {
+			return
+		}
+		if err = f.Value.Set(value); err == nil {
+			return
+		}
+		if f.Value.Type() == "bool" {
+			err = errors.New("must be true or false")
+		}
+		err = fmt.Errorf("%s=%s: %w", EnvName(f.Name), value, err)
+	})
+	return err
+}
+
+// Given returns the name of the first flag in flags that was set, or "" if none was.
+func Given(flags *pflag.FlagSet) (name string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if f.Changed && name == "" {
+			name = f.Name
+		}
+	})
+	return name
 }

@@ -1,9 +1,10 @@
-// Package gss makes and reads the tokens of GSSAPI's Kerberos mechanism that an
-// initiator (a client) and an acceptor (a server) exchange: their frames, the keys
-// they are made with, and wrap tokens with and without encryption.
+// Package krb5 has the parts of Kerberos that hquorum's clients and servers share. It reads krb5.conf and keytabs, and
+// limits the rate of failed logins. It also makes and reads the tokens of GSSAPI's Kerberos mechanism that an initiator
+// (a client) and an acceptor (a server) exchange: their frames, the keys they are made with, and wrap tokens with and
+// without encryption.
 //
-// It promises that no bytes make it panic, and that of the encryption types of
-// Kerberos only AES is taken. It has no state and may be used by several goroutines.
+// No token makes it panic, and of Kerberos' encryption types it accepts only AES. The functions for tokens have no
+// state, and are safe for concurrent use.
 //
-// The truth is RFC 2743 (3.1) and RFC 4121.
+// The source of truth for tokens is RFC 2743 (3.1) and RFC 4121.
 package krb5

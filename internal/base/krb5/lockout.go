@@ -1,7 +1,3 @@
-// Package lockout keeps a process from locking its own Kerberos account. A KDC counts the logins with a wrong key, so
-// all clients in the process share one memory of refusals. A keytab with new content is tried at once.
-//
-// All functions are safe for concurrent use.
 package krb5
 
 import (
@@ -14,6 +10,10 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/input"
 )
+
+// This file keeps a process from locking its own Kerberos account. A KDC counts the logins with a wrong key, so all
+// clients in the process share one record of the refused logins. A keytab with new content is tried at once. Everything
+// here is safe for concurrent use.
 
 // ErrWrongKey is in the error of a login whose key is not the KDC's.
 var ErrWrongKey = errors.New("was its password or key changed since the keytab was written?")

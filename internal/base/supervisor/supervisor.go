@@ -2,11 +2,16 @@ package supervisor
 
 import (
 	"context"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
 // Supervisor knows the parts of one server.
@@ -54,4 +59,143 @@ func (s *Supervisor) States() (all []State) {
 	}
 	slices.SortFunc(all, func(a, b State) int { return strings.Compare(a.Name, b.Name) })
 	return all
+}
+
+const (
+	// The pause before a restart doubles from minPause to maxPause. It starts over after a run of twice maxPause.
+	minPause, maxPause = time.Second, 30 * time.Second
+	// probation is how long a part must work after a panic until it no longer counts as failed.
+	probation = 5 * time.Second
+)
+
+// Part is code that fails and recovers as a whole.
+type Part struct {
+	name    string
+	log     zerolog.Logger
+	down    atomic.Int32 // loops that wait for their restart
+	hung    atomic.Int32 // steps that have outlasted patience
+	overdue atomic.Int32 // functions for which Call no longer waits
+
+	mu      sync.Mutex
+	panics  int
+	trusted time.Time       // when the probation ends
+	logged  map[string]bool // by the site of the panic
+}
+
+// State describes a part.
+type State struct {
+	Name string
+	// Failed means that the part hangs, or has not recovered from a panic yet.
+	Failed, Hangs bool
+	// Panics counts all panics so far.
+	Panics int
+}
+
+// State returns the part's current state.
+func (p *Part) State() State {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	hangs := p.hung.Load() > 0
+	failed := hangs || p.down.Load() > 0 || time.Now().Before(p.trusted)
+	return State{Name: p.name, Failed: failed, Hangs: hangs, Panics: p.panics}
+}
+
+func (p *Part) beginProbation() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.trusted = time.Now().Add(probation)
+}
+
+// Run calls loop, and waits for it and for the goroutines that it starts with Go. If one of them panics, Run cancels
+// their context, and calls loop again after a pause. Once ctx has ended, Run does not wait for a part that hangs.
+func (p *Part) Run(ctx context.Context, loop func(context.Context)) {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		p.repeat(ctx, loop)
+	}()
+	select {
+	case <-ended:
+		return
+	case <-ctx.Done():
+	}
+	if p.State().Hangs {
+		return
+	}
+	select {
+	case <-ended:
+	case <-time.After(patience):
+	}
+}
+
+func (p *Part) repeat(ctx context.Context, loop func(context.Context)) {
+	for wait := minPause; ; wait = min(2*wait, maxPause) {
+		began := time.Now()
+		if p.attempt(ctx, loop) == nil {
+			return
+		}
+		if time.Since(began) > 2*maxPause {
+			wait = minPause
+		}
+		err := timeouts.Sleep(ctx, wait)
+		p.beginProbation()
+		p.down.Add(-1)
+		if err != nil {
+			return
+		}
+	}
+}
+
+// Do is like Run, but calls f only once, in this goroutine. It returns the first panic as an error.
+func (p *Part) Do(ctx context.Context, f func(context.Context)) error {
+	err := p.attempt(ctx, f)
+	if err != nil {
+		p.down.Add(-1)
+	}
+	return err
+}
+
+// attempt is one call of a part's function, with the goroutines that it has started.
+type attempt struct {
+	part    *Part
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	settle  sync.Once // sets err, or leaves it nil for good
+	err     error
+}
+
+type attemptKey struct{}
+
+// attemptOf returns the attempt to which ctx belongs, or nil.
+func attemptOf(ctx context.Context) *attempt {
+	a, _ := ctx.Value(attemptKey{}).(*attempt)
+	return a
+}
+
+// attempt calls f, and waits for its goroutines. If it returns an error, it has added one to p.down.
+func (p *Part) attempt(ctx context.Context, f func(context.Context)) error {
+	a := &attempt{part: p}
+	ctx, a.cancel = context.WithCancel(context.WithValue(ctx, attemptKey{}, a))
+	defer a.cancel()
+	ended := make(chan struct{})
+	defer close(ended)
+	defer context.AfterFunc(ctx, func() { // f may take any time, but must return soon after its context has ended
+		defer Step(ctx)()
+		<-ended
+	})()
+	pprof.Do(ctx, pprof.Labels(label, p.name), func(ctx context.Context) {
+		report(ctx, Catch(func() { f(ctx) }))
+	})
+	a.running.Wait()
+	a.settle.Do(func() {})
+	return a.err
+}
+
+func (a *attempt) fail(b *bug) {
+	a.part.record(b)
+	a.settle.Do(func() {
+		a.err = b
+		a.part.down.Add(1)
+		a.cancel()
+	})
 }

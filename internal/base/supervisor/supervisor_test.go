@@ -149,3 +149,9 @@ func TestARealPanicFailsATest(t *testing.T) {
 		t.Errorf("the test ended with %v and printed %q; want it to die of its panic", err, out)
 	}
 }
+
+func TestOwnTestsAreRecognised(t *testing.T) {
+	if !inOwnTest() {
+		t.Error("inOwnTest() = false; want true, or tests would not notice a recovered panic")
+	}
+}

@@ -1,11 +1,15 @@
-// Package advice words advice for whoever runs this process. The command hquorum has flags. A Go program that imports
-// hquorum's packages has none of them, so it is told of fields, or of a whole command to run.
 package textfmt
 
 import (
+	"cmp"
 	"regexp"
 	"sync/atomic"
 )
+
+// This file words advice to suit the program that is running. The hquorum command has flags. A Go program that imports
+// hquorum's packages has none of them, so its advice names struct fields, or a whole command to run.
+//
+// It also has the texts that show a visitor, who has no login, that something is hidden and how to see it.
 
 var command atomic.Bool
 
@@ -43,3 +47,65 @@ func CountersOption() string { return FlagOrField("--hbase-counters", "lookout.O
 
 // AdminPort says how to ask hquorum what its client port does not tell.
 func AdminPort() string { return FlagOrField("with --admin", "on its admin port") }
+
+// fields has the Go field for each flag that an error of a server can name.
+var fields = map[string]string{
+	"--data-dir": "Dir", "--etcd-quota": "Quota", "--journal-dir": "Journal", "--prefix": "Prefix",
+	"--jute-maxbuffer": "MaxBuffer",
+
+	"--etcd-endpoints": "Endpoints", "--etcd-user": "User", "--etcd-password": "Password",
+	"--etcd-password-file": "PasswordFile", "--etcd-cert": "TLS.Cert", "--etcd-cacert": "TLS.CA",
+
+	"--members": "Member.List", "--name": "Member.Name", "--secret-file": "Member.SecretFile",
+	"--listen-peer": "Member.Listen", "--peer-cert": "Member.TLS.Cert", "--peer-key": "Member.TLS.Key",
+	"--peer-cacert": "Member.TLS.CA",
+
+	"--restored": "`hquorum serve --restored`", // no field does that
+}
+
+// FlagsAsFields returns the error of a server, which may be nil, for the Go program that runs that server. Its text names
+// fields in place of hquorum's flags. Commands in backquotes, and etcd's own flags, stay as they are.
+func FlagsAsFields(err error) error {
+	if err == nil || command.Load() {
+		return err
+	}
+	text := commandOrFlag.ReplaceAllStringFunc(err.Error(), func(found string) string {
+		return cmp.Or(fields[found], found)
+	})
+	if text == err.Error() {
+		return err
+	}
+	return &reworded{err, text}
+}
+
+type reworded struct {
+	cause error
+	text  string
+}
+
+func (e *reworded) Error() string { return e.text }
+func (e *reworded) Unwrap() error { return e.cause }
+
+// HiddenFromVisitors completes a sentence such as "the reason is".
+const HiddenFromVisitors = "hidden from visitors"
+
+// VisitorAdvice says how to see what is hidden.
+func VisitorAdvice() string {
+	return "to see everything, " + FlagOrField(
+		"run hquorum as root on a server without --admin or --zk, "+
+			"or set --admin-show-protected behind a proxy with a login",
+		"serve Lookout.Unrestricted behind a login")
+}
+
+// LoginAdvice says how to read the znodes that ACLs hide from this process.
+func LoginAdvice() string {
+	return "log in as HBase's user, for example with " + FlagOrField("--zk-sasl-keytab", "access.Access")
+}
+
+// Withhold replaces a text that says what was not checked, and may name something protected. It keeps an empty one.
+func Withhold(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "some details, which are " + HiddenFromVisitors
+}

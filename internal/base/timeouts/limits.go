@@ -1,7 +1,9 @@
-// Package patience says how long a server waits for an answer, and how it waits.
+// Package timeouts defines how long a server waits for a response, and when a disk or a member counts as slow or hung.
+// It also has the helpers for waiting: an interruptible sleep, hedged requests, and a watermark.
 //
-// A closed connection or a refused port is evidence, on which a server acts at once. Silence is not, so one limit
-// applies to all of it, and a late answer still counts. Everything here is safe for concurrent use.
+// A closed connection or a refused port proves a failure, so a server acts on it at once. Silence proves nothing, so
+// one limit applies to every kind of silence, and a late response still counts. Everything here is safe for concurrent
+// use.
 package timeouts
 
 import "time"
@@ -52,3 +54,46 @@ func ForTick(tick time.Duration) Limits {
 		Lease:   2*tick + 2*time.Second,
 	}
 }
+
+// Slack returns by how much a slow disk extends Silence and Request. flush is its longest recent flush, including the
+// one that is still waiting. A disk that hangs gets none.
+//
+// Slack never extends Stale or Lease, so it has no part in safety.
+func (l Limits) Slack(flush time.Duration) time.Duration {
+	if flush < Slow || flush >= l.Silence*3/4 {
+		return 0
+	}
+	return min(slackFlushes*flush, 2*l.Silence)
+}
+
+// These say when a disk or a member is slow, and when it hangs. TestThresholds checks the following inequalities.
+//
+//	Slow < Election        a slow leader hands over before it loses its followers
+//	HungFlush < Silence    a hung disk is reported before the member's clients are gone
+//	Stuck + 2 s < Silence  a hung disk has no Slack by then, although it is sampled and polled once a second
+//	2 × Answer < Evidence  evidence outlasts two rounds that wait for a dead machine
+//
+// A member that has waited for Election cannot lead, and one that has waited for Silence hangs.
+const (
+	// Hesitant is the flush above which a check of the disk reports it.
+	Hesitant = 50 * time.Millisecond
+	// Slow is the shortest wait that counts as a delay. A healthy disk or store takes milliseconds.
+	Slow = 250 * time.Millisecond
+	// HungFlush is how long a single flush may take before the disk counts as hung.
+	HungFlush = 3 * time.Second
+	// Stuck is the flush from which a disk gets no Slack, with the default tick.
+	Stuck = Silence * 3 / 4
+	// Answer is how long another member may take to answer, and Evidence is how long its answer holds.
+	Answer   = 2 * time.Second
+	Evidence = 8 * time.Second
+
+	// A database is locked if it has been silent for CommitFlushes times as long as a flush takes.
+	CommitFlushes = 8
+	// A slow disk gets a Slack of slackFlushes. A linearizable read of a busy etcd takes up to ten.
+	slackFlushes = 5
+	// A member hands its work to another one that is Clearly times faster. It stays aside while that one is Still times
+	// faster, so that one more wait elsewhere does not bring it back.
+	Clearly, Still = 4, 2
+	// A read of an external etcd is late if it takes Late times as long as those of a majority, and Slow more.
+	Late = 3
+)

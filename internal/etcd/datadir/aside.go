@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -74,4 +75,35 @@ func (d Dir) PutBack(aside string) string {
 	return fmt.Sprintf("if the other members are lost, stop all members, and put it back with `mv %s %s.$(date +%%s) "+
 		"&& mv %s %s && hquorum member survive --data-dir %s`", etcd, etcd, textfmt.ShellQuote(aside), etcd,
 		textfmt.ShellQuote(d.Path))
+}
+
+// Gather moves what was derived from retired data into etcd's directory, so that SetAside takes it along. A journal, a
+// history and a zxid of another past must not meet the quorum's.
+func (d Dir) Gather() error {
+	for _, name := range derived {
+		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fault.Dir(d.Path, err)
+		}
+	}
+	return nil
+}
+
+// Scatter undoes Gather for data that was put back. What the member has derived from other data meanwhile is renamed.
+func (d Dir) Scatter() error {
+	suffix := fmt.Sprint(".", time.Now().Unix())
+	for _, name := range derived {
+		gathered, place := filepath.Join(d.Etcd(), name), filepath.Join(d.Path, name)
+		if _, err := os.Lstat(gathered); err != nil {
+			continue
+		}
+		err := os.Rename(place, place+suffix)
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			err = os.Rename(gathered, place)
+		}
+		if err != nil {
+			return fault.Dir(d.Path, err)
+		}
+	}
+	return nil
 }

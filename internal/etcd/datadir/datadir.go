@@ -1,17 +1,22 @@
 package datadir
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/files"
+	"github.com/hquorum/hquorum/internal/etcd/verify"
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/storage/journal"
 	"github.com/hquorum/hquorum/internal/storage/record"
@@ -139,4 +144,101 @@ func Writable(dir string) error {
 		return fault.Dir(dir, err)
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// ErrMissing means that a directory which a server has used no longer has etcd's data.
+var ErrMissing = errors.New("etcd's data is missing")
+
+// traces are the paths that a server creates in its data directory once its etcd has data.
+var traces = []string{"ZXID", filepath.Join(journal.Link, "0"), filepath.Join("history", "version-2")}
+
+// tracesFound returns the traces that exist in the data directory.
+func (d Dir) tracesFound() (found []string) {
+	for _, name := range traces {
+		if _, err := os.Stat(filepath.Join(d.Path, name)); err == nil {
+			top, _, _ := strings.Cut(name, string(filepath.Separator))
+			found = append(found, top)
+		}
+	}
+	return found
+}
+
+// HadData reports whether a directory that has no data now had some before.
+func (d Dir) HadData() bool {
+	return len(d.tracesFound()) > 0 && !d.Replace || len(DamagedDirs(d.Path)) > 0
+}
+
+// checkEmpty returns an error if no new etcd may be created in a directory that has none: HBase would mistake an
+// empty quorum for a new cluster. A server with a member list may still join the other members.
+func (d Dir) checkEmpty() error {
+	switch found := d.tracesFound(); {
+	case d.Listed > 0 && d.HadData():
+	case len(found) > 0 && !d.Replace:
+		return fmt.Errorf("%w: %w from %s, although a server has left %s there: put etcd/ back, "+
+			"or restore a snapshot (hquorum snapshot restore), or, if there are other members, set --members as on "+
+			"them; to start an empty quorum, move the directory aside",
+			fault.ErrDir, ErrMissing, d.Path, strings.Join(found, ", "))
+	case d.RequireData:
+		return fmt.Errorf("%w: there is no hquorum data in %s: is the volume mounted, "+
+			"and is this the right directory?",
+			fault.ErrDir, d.Path)
+	}
+	return nil
+}
+
+// Summary describes the data in a directory before its etcd starts.
+type Summary struct {
+	Quorum, Member string
+	Members        []bootstrap.Member
+	Removed        []string // IDs
+	Past           *bootstrap.Past
+	// Committed is the index up to which etcd will replay its WAL. Written is when that was last written.
+	Committed uint64
+	Written   time.Time
+	// NeverElected means that the quorum never held an election, so this member has promised nothing.
+	NeverElected bool
+	// Unused means that this is the quorum's only member, and that no client has written to its tree.
+	Unused bool
+}
+
+func (d Dir) summarize(f *files.Files) *Summary {
+	s := &Summary{Members: f.Members(), NeverElected: f.NeverElected(), Unused: d.Listed > 0 && d.isUnused(f)}
+	s.Quorum, s.Member = f.IDs()
+	s.Removed, s.Committed, s.Written = f.Removed(), f.Committed(), f.Written()
+	generations := f.Key(verify.GenerationsKey)
+	s.Past = bootstrap.DecodePast(generations.Value, generations.Modified, f.Revision())
+	return s
+}
+
+// isUnused computes Summary.Unused. When in doubt it returns false: for unknown keys, a journal, or writes that
+// the database has not applied.
+func (d Dir) isUnused(f *files.Files) bool {
+	return f.Settled() && !slices.ContainsFunc(f.Keys(), func(k files.Key) bool {
+		key, ours := strings.CutPrefix(k.Name, cmp.Or(d.Prefix, verify.DefaultPrefix))
+		return k.Name != verify.GenerationsKey && (!ours || !isBuiltIn(key, k.Value))
+	})
+}
+
+// isBuiltIn reports whether a key contains no client data other than sessions.
+func isBuiltIn(key string, value []byte) bool {
+	switch kind, _, _ := record.ParseKey(key); kind {
+	case record.KindHead, record.KindSum, record.KindRelay, record.KindServer, record.KindTurn:
+		return true
+	case record.KindMeta:
+		return bytes.Equal(value, record.FormatMeta())
+	case record.KindRecord:
+		r, err := record.DecodeRecord(value)
+		return err == nil && !slices.ContainsFunc(r.Txns, func(t record.Txn) bool {
+			return slices.ContainsFunc(t.Changes, func(c record.Change) bool { return c.Path != "" })
+		})
+	case record.KindPage:
+		builtIn := true
+		err := record.DecodePage(value, func(i *record.Item) {
+			builtIn = builtIn && (i.Path == "" || i.Path.Special() &&
+				(i.Node == nil || i.Node.Version+i.Node.Aversion == 0))
+		})
+		return err == nil && builtIn
+	default:
+		return false
+	}
 }

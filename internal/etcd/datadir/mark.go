@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/hquorum/hquorum/internal/base/disk"
+	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/files"
 	"github.com/hquorum/hquorum/internal/etcd/verify"
 	"github.com/hquorum/hquorum/internal/storage/checksum"
@@ -84,4 +86,40 @@ func (s Keys) Load(_ context.Context, each func(store.KV) error) (rev store.Revi
 		}
 	}
 	return rev, err
+}
+
+// retiredMark is a file in etcd's directory that says why the data must not be served again.
+const retiredMark = "RETIRED"
+
+// Retire records that d's data does not belong to the quorum.
+func (d Dir) Retire(why bootstrap.Retirement) error {
+	text, _ := json.Marshal(why) // it has only plain fields
+	if err := disk.Replace(filepath.Join(d.Etcd(), retiredMark), append(text, '\n')); err != nil {
+		return fault.Dir(d.Path, err)
+	}
+	return nil
+}
+
+// Retired returns what Retire has recorded, or nil.
+func (d Dir) Retired() (*bootstrap.Retirement, error) {
+	text, err := os.ReadFile(filepath.Join(d.Etcd(), retiredMark))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil //nolint:nilnil // the data is in use
+	}
+	if err != nil {
+		return nil, fault.Dir(d.Path, err)
+	}
+	why := &bootstrap.Retirement{}
+	if json.Unmarshal(text, why) != nil || why.Reason == "" {
+		why = &bootstrap.Retirement{Reason: "this member's data was retired"}
+	}
+	return why, nil
+}
+
+// Reinstate undoes Retire.
+func (d Dir) Reinstate() error {
+	if err := os.Remove(filepath.Join(d.Etcd(), retiredMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fault.Dir(d.Path, err)
+	}
+	return Writable(d.Etcd())
 }

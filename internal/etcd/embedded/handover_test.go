@@ -13,7 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/etcd/datadir"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
-	life "github.com/hquorum/hquorum/internal/member"
+	"github.com/hquorum/hquorum/internal/member"
 	"github.com/hquorum/hquorum/internal/member/peers"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/poll"
@@ -24,15 +24,15 @@ import (
 // A file is worth a defragmentation from due bytes on.
 const quota, due = 16 << 20, 12 << 20
 
-// member is a whole member whose database a test can lock.
-type member struct {
-	*life.Server
+// testMember is a complete member whose database a test can lock.
+type testMember struct {
+	*member.Server
 	t     *testing.T
 	close func() error
 }
 
 // startThree returns the leader first.
-func startThree(t *testing.T) []*member {
+func startThree(t *testing.T) []*testMember {
 	suite.In(t, suite.Sample, suite.LongRace)
 	t.Parallel()
 	shared := certstest.Write(t, t.TempDir(), "secret", peers.NewSecret())
@@ -40,17 +40,17 @@ func startThree(t *testing.T) []*member {
 	for i := range 3 {
 		cluster = append(cluster, fmt.Sprintf("n%d=%s", i, porttest.Address(t)))
 	}
-	all := make([]*member, len(cluster))
+	all := make([]*testMember, len(cluster))
 	var starting errgroup.Group
 	for i := range all {
-		c := life.Config{
+		c := member.Config{
 			Dir: datadir.Dir{Path: t.TempDir(), Listed: 3}, UnsafeNoSync: true, Quota: quota, Turn: 3 * time.Second,
 			Member: peers.Options{Name: fmt.Sprint("n", i), List: cluster, SecretFile: shared},
 		}
 		starting.Go(func() error {
-			s, err := life.Start(t.Context(), c)
+			s, err := member.Start(t.Context(), c)
 			if err == nil {
-				all[i] = &member{s, t, sync.OnceValue(s.Close)}
+				all[i] = &testMember{s, t, sync.OnceValue(s.Close)}
 				t.Cleanup(func() { _ = all[i].close() })
 				err = s.AwaitVote(t.Context())
 			}
@@ -61,21 +61,21 @@ func startThree(t *testing.T) []*member {
 		t.Fatal(err)
 	}
 	first := awaitLeader(t, all...)
-	return append([]*member{first}, slices.DeleteFunc(slices.Clone(all), func(m *member) bool { return m == first })...)
+	return append([]*testMember{first}, slices.DeleteFunc(slices.Clone(all), func(m *testMember) bool { return m == first })...)
 }
 
-func awaitLeader(t *testing.T, among ...*member) *member {
+func awaitLeader(t *testing.T, among ...*testMember) *testMember {
 	t.Helper()
 	i := -1
 	poll.Until(t, time.Minute, "a leader", func() bool {
-		i = slices.IndexFunc(among, func(m *member) bool { return m.Etcd.Leads() })
+		i = slices.IndexFunc(among, func(m *testMember) bool { return m.Etcd.Leads() })
 		return i >= 0
 	})
 	return among[i]
 }
 
 // lock locks the database as a commit does that never ends.
-func (m *member) lock() (unlock func()) {
+func (m *testMember) lock() (unlock func()) {
 	reads := embedded.DatabaseOf(m.Etcd.KV()).ReadTx().(sync.Locker)
 	reads.Lock()
 	unlock = sync.OnceFunc(reads.Unlock)
@@ -83,7 +83,7 @@ func (m *member) lock() (unlock func()) {
 	return unlock
 }
 
-func (m *member) put(key string, bytes int) {
+func (m *testMember) put(key string, bytes int) {
 	m.t.Helper()
 	poll.UntilNil(m.t, time.Minute, "a write", func() error {
 		ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Second)

@@ -1,9 +1,3 @@
-// Package boltfile reads a bbolt database file without trusting it.
-//
-// bbolt has checksums only on its two meta pages. It follows the numbers on all other pages blindly, partly in
-// goroutines whose panics cannot be recovered. Walk checks each number before it uses it.
-//
-// The source of truth is bbolt's package internal/common.
 package files
 
 import (
@@ -15,6 +9,13 @@ import (
 	"math"
 	"slices"
 )
+
+// This file reads a bbolt database file without trusting it.
+//
+// bbolt has checksums only on its two meta pages. It follows the numbers on all other pages blindly, partly in
+// goroutines whose panics cannot be recovered. WalkBolt checks each number before it uses it.
+//
+// The source of truth is bbolt's package internal/common.
 
 const (
 	pageHeader   = 16 // id, flags, count, overflow

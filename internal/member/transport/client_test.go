@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
+	etcdtransport "go.etcd.io/etcd/client/pkg/v3/transport"
 
 	"github.com/hquorum/hquorum/internal/member/peers"
 )
@@ -17,7 +17,7 @@ func TestStalledPortIsNotCalledDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	p, err := NewClient(peers.Options{}, transport.TLSInfo{})
+	p, err := NewClient(peers.Options{}, etcdtransport.TLSInfo{})
 	if err != nil {
 		t.Fatal(err)
 	}

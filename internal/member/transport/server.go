@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"go.etcd.io/etcd/client/pkg/v3/transport"
+	etcdtransport "go.etcd.io/etcd/client/pkg/v3/transport"
 
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
@@ -23,6 +24,9 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
 )
+
+// This file serves a member's peer port. The port opens before etcd starts, and serves the member's handshake from then
+// on. etcd has no listener of its own, so every request to it passes through Server, which decides who may connect.
 
 const (
 	// maxCallers exceeds the number of members in a quorum.
@@ -35,7 +39,7 @@ const (
 type ServerConfig struct {
 	Member peers.Options
 	Place  peers.Place
-	TLS    transport.TLSInfo
+	TLS    etcdtransport.TLSInfo
 	// Greeting returns the server's current greeting.
 	Greeting func() *bootstrap.Handshake
 }
@@ -171,4 +175,53 @@ func (s *Server) Close() error {
 	_ = s.http.Close() // its listeners are closed already
 	s.serving.Wait()
 	return err
+}
+
+// listenTLS returns the listener for connections that begin with TLS.
+func (s *Server) listenTLS() (net.Listener, error) {
+	if s.config.Member.SecretFile == "" { // this listener checks the caller's address against its certificate
+		return etcdtransport.NewTLSListener(s.port.TLS, &s.config.TLS)
+	}
+	config, err := s.config.TLS.ServerConfig()
+	if err != nil {
+		return nil, err
+	}
+	config.NextProtos = nil
+	return tls.NewListener(s.port.TLS, config), nil
+}
+
+// relayMembers returns the credentials of the peer port in the form that the relay needs.
+func (s *Server) relayMembers() (*relay.Members, error) {
+	config, err := s.config.TLS.ServerConfig()
+	if err != nil {
+		return nil, err
+	}
+	return &relay.Members{
+		Certificate: func() (*tls.Certificate, error) { return config.GetCertificate(nil) },
+		Authorities: config.ClientCAs,
+	}, nil
+}
+
+// takesPlain reports whether the port accepts connections without TLS. It does so only until all members of an
+// unencrypted quorum have the secret.
+func (s *Server) takesPlain() bool { return s.config.Greeting().TakesPlain() }
+
+func (s *Server) track(c net.Conn, state http.ConnState) {
+	if _, encrypted := c.(*tls.Conn); encrypted {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.plainConns[c] = true; state == http.StateClosed {
+		delete(s.plainConns, c)
+	}
+}
+
+// closePlain closes the connections without TLS. Raft's connections would otherwise stay open forever.
+func (s *Server) closePlain() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.plainConns {
+		_ = c.Close()
+	}
 }

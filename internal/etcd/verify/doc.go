@@ -1,2 +1,0 @@
-// Package keyspace verifies hquorum's keys in one copy of an etcd's data, embedded or external.
-package verify
