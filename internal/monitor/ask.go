@@ -30,10 +30,10 @@ func (l *Monitor) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 		told.Missing = l.o.PeerStatus.AddSessions(ctx, rows)
 	}
 	l.model.Roles(rows)
-	rights := l.survey(ctx)
+	acls := l.checkACLs(ctx)
 	for _, s := range rows {
 		l.hidePorts(s)
-		s.Ephemerals = withhold(rights, &told, s.Ephemerals, func(at string) string { return at })
+		s.Ephemerals = withhold(acls, &told, s.Ephemerals, func(at string) string { return at })
 	}
 	return &apitypes.Sessions{Completeness: told, Rows: rows}, nil
 }
@@ -41,13 +41,13 @@ func (l *Monitor) Sessions(ctx context.Context) (*apitypes.Sessions, error) {
 // Origins returns the host:port from which the sessions of HBase's servers connect, if the quorum tells them apart
 // from Sessions.
 func (l *Monitor) Origins(ctx context.Context) map[hbasemodel.SessionID]string {
-	teller, ok := l.o.Quorum.(interface {
+	source, ok := l.o.Quorum.(interface {
 		Origins(context.Context) (map[hbasemodel.SessionID]string, error)
 	})
 	if !ok {
 		return nil
 	}
-	origins, _ := teller.Origins(ctx) // ZooKeeper has none
+	origins, _ := source.Origins(ctx) // ZooKeeper has none
 	return origins
 }
 
@@ -65,7 +65,7 @@ func (l *Monitor) Watches(ctx context.Context) (*apitypes.Watches, error) {
 		answer.Missing = l.o.PeerStatus.AddWatches(ctx, &answer.Watches)
 	}
 	pathOf := func(c hbasemodel.PathCount) string { return c.Path }
-	answer.ByPath = withhold(l.survey(ctx), &answer.Completeness, answer.ByPath, pathOf)
+	answer.ByPath = withhold(l.checkACLs(ctx), &answer.Completeness, answer.ByPath, pathOf)
 	return answer, nil
 }
 
@@ -83,9 +83,9 @@ func (l *Monitor) Traffic(ctx context.Context) (*apitypes.Traffic, error) {
 			_, err := l.model.Cluster(path.Dir(m.Path))
 			return err == nil
 		})
-		rights, told := l.survey(ctx), &answer.Completeness
-		answer.Misses = withhold(rights, told, answer.Misses, func(m hbasemodel.Miss) string { return m.Path })
-		answer.Mistakes = withhold(rights, told, t.Mistakes, func(m hbasemodel.Mistake) string { return m.Cluster })
+		acls, told := l.checkACLs(ctx), &answer.Completeness
+		answer.Misses = withhold(acls, told, answer.Misses, func(m hbasemodel.Miss) string { return m.Path })
+		answer.Mistakes = withhold(acls, told, t.Mistakes, func(m hbasemodel.Mistake) string { return m.Cluster })
 	}
 	return answer, nil
 }

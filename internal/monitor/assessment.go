@@ -12,21 +12,24 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-// assessment is the Anomalies of a cluster, with what the next examination needs.
+// This file holds the result of a cluster's latest evaluation, and what is carried from one evaluation to the next: the
+// resolved findings, and the timeline of the verdict.
+
+// assessment is the Anomalies of a cluster, plus the state that the next evaluation needs.
 type assessment struct {
 	doctor.Anomalies
-	evidence  doctor.Verdict // the result of gather
-	course    course
-	announced []doctor.Anomaly // see Monitor.announce
+	evidence doctor.Verdict // the result of gather
+	timeline verdictTimeline
+	logged   []doctor.Anomaly // see Monitor.logChanges
 
 	// Only a view of the past has these.
 	outline   outline
-	replayed  []incident.Problem // all that the replay has seen end
-	undecided []doctor.Anomaly   // they have just gone out of sight
+	replayed  []incident.Problem // all findings that have ended during the replay
+	undecided []doctor.Anomaly   // open when the record broke off, a short while ago
 }
 
-// unexamined returns the assessment of a cluster that the doctor has not seen yet.
-func unexamined(parent string) *assessment {
+// unevaluated returns the assessment of a cluster that the doctor has not evaluated yet.
+func unevaluated(parent string) *assessment {
 	const why = "not examined yet"
 	return &assessment{evidence: doctor.Verdict{Text: why, Headline: why, Unchecked: why}, Anomalies: doctor.Anomalies{
 		Cluster: parent, Rows: []doctor.Anomaly{}, Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{},
@@ -34,11 +37,10 @@ func unexamined(parent string) *assessment {
 	}}
 }
 
-// Anomalies gives what is wrong with the cluster under parent, as it was examined
-// last; while the quorum is away that is not done. Of a cluster that was found
-// just now it is done at once, which takes a second at most. What is handed out is
-// shared by all readers. Ended includes the problems of the quorum itself.
-// The error is hbasemodel.ErrNoCluster.
+// Anomalies returns the findings from the last evaluation of the cluster under parent. Nothing is evaluated while the
+// quorum is unreachable. A newly discovered cluster is evaluated immediately, which takes a second at most. All callers
+// share the returned data. Ended includes the findings about the quorum itself. The only error is
+// hbasemodel.ErrNoCluster.
 func (l *Monitor) Anomalies(parent string) (*doctor.Anomalies, error) {
 	a, err := l.assess(parent)
 	if err != nil {
@@ -47,54 +49,56 @@ func (l *Monitor) Anomalies(parent string) (*doctor.Anomalies, error) {
 	if l.visitor {
 		l.publicAssessment(a)
 	}
-	a.Ended = latestFirst(a.Ended, l.ownEnded())
+	a.Ended = latestFirst(a.Ended, l.quorumEnded())
 	return &a.Anomalies, nil
 }
 
-// assess is Anomalies, but hides nothing of a cluster that the reader of l can see.
+// assess is like Anomalies, but does not redact the result for visitors. It still fails for a cluster that they cannot
+// see.
 func (l *Monitor) assess(parent string) (*assessment, error) {
 	if _, err := l.model.Cluster(parent); err != nil {
 		return nil, err
 	}
-	if l.checkup.latest(parent) == nil {
-		l.examineNow()
+	if l.evaluations.latest(parent) == nil {
+		l.evaluateNow()
 	}
-	a := *cmp.Or(l.checkup.latest(parent), unexamined(parent))
-	a.Verdict = decide(l.aged(a.evidence), a.Rows)
+	a := *cmp.Or(l.evaluations.latest(parent), unevaluated(parent))
+	a.Verdict = decide(l.markStale(a.evidence), a.Rows)
 	if r, recorded := l.records(l.Now())[parent]; recorded {
 		a.addRecord(r)
 	}
 	return &a, nil
 }
 
-// aged withdraws stored evidence while the quorum is away, or a part of hquorum that renews it has failed.
-func (l *Monitor) aged(v doctor.Verdict) doctor.Verdict {
+// markStale withdraws stored evidence while the quorum is unreachable, or a part of hquorum that refreshes it has
+// failed.
+func (l *Monitor) markStale(v doctor.Verdict) doctor.Verdict {
 	if state := l.State(); state.Phase == Gone || state.Stale {
 		v.Stale, v.Unchecked, v.Headline, v.Regions = state.Phase == Gone, state.Problem, v.Text, nil
 	}
 	return v
 }
 
-// agrees reports whether b, which may be nil, has the same evidence and lists the same problems.
-func (a *assessment) agrees(b *assessment) bool {
+// sameFindings reports whether b, which may be nil, has the same evidence and lists the same findings.
+func (a *assessment) sameFindings(b *assessment) bool {
 	return b != nil && a.evidence.Headline == b.evidence.Headline && a.evidence.Unchecked == b.evidence.Unchecked &&
-		a.evidence.Omitted == b.evidence.Omitted && slices.EqualFunc(a.Rows, b.Rows, isSame)
+		a.evidence.Omitted == b.evidence.Omitted && slices.EqualFunc(a.Rows, b.Rows, sameFinding)
 }
 
-// same says that a reader sees no difference but the time.
-func (a *assessment) same(b *assessment) bool {
+// looksSame reports whether a user would see no difference between a and b, apart from the time.
+func (a *assessment) looksSame(b *assessment) bool {
 	alike := func(a, b doctor.Anomaly) bool {
-		return isSame(a, b) && a.Severity == b.Severity && a.Message == b.Message && a.Stale == b.Stale
+		return sameFinding(a, b) && a.Severity == b.Severity && a.Message == b.Message && a.Stale == b.Stale
 	}
-	return a.agrees(b) && a.EndedCut.Equal(b.EndedCut) && slices.EqualFunc(a.Silenced, b.Silenced, alike) &&
+	return a.sameFindings(b) && a.EndedCut.Equal(b.EndedCut) && slices.EqualFunc(a.Silenced, b.Silenced, alike) &&
 		slices.EqualFunc(a.Rows, b.Rows, alike) && slices.EqualFunc(a.Pending, b.Pending, alike) &&
 		maps.Equal(a.Verdict.LeftAlone, b.Verdict.LeftAlone) &&
 		slices.Equal(a.NotExamined, b.NotExamined) && slices.EqualFunc(a.Ended, b.Ended,
 		func(a, b doctor.Ended) bool { return alike(a.Anomaly, b.Anomaly) && a.Over.Equal(b.Over) })
 }
 
-// report adds events of anomalies to those of the cluster.
-func (l *Monitor) report(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
+// addEvents adds an event for each finding to the model.
+func (l *Monitor) addEvents(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
 	for _, a := range anomalies {
 		l.quoted.add(a)
 		l.model.Report(hbasemodel.Event{
@@ -104,19 +108,19 @@ func (l *Monitor) report(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, 
 }
 
 const (
-	// MaxEnded is how many resolved anomalies are kept for a cluster.
+	// MaxEnded is how many resolved findings are kept for a cluster.
 	MaxEnded = 200
-	// maxEndedAge is how long a resolved anomaly is kept.
+	// maxEndedAge is how long a resolved finding is kept.
 	maxEndedAge = 24 * time.Hour
 )
 
-// remember fills in found.Ended with the anomalies that were just cleared and those of before, which may be nil. The
+// addEnded fills in found.Ended from the findings that were just cleared, and from before.Ended. before may be nil. The
 // caller holds c.mu.
-func (c *checkup) remember(found, before *assessment, cleared []doctor.Anomaly) {
+func (c *evaluations) addEnded(found, before *assessment, cleared []doctor.Anomaly) {
 	found.Ended = []doctor.Ended{}
-	over := c.settle(found)
+	over := c.resolveRecalled(found)
 	for _, a := range cleared {
-		i := slices.IndexFunc(over, func(b doctor.Anomaly) bool { return isSame(a, b) })
+		i := slices.IndexFunc(over, func(b doctor.Anomaly) bool { return sameFinding(a, b) })
 		if i < 0 {
 			over = append(over, a)
 		} else if cmp.Or(a.Severity.Rank()-over[i].Severity.Rank(), len(over[i].Instances)-len(a.Instances)) < 0 {
@@ -133,36 +137,36 @@ func (c *checkup) remember(found, before *assessment, cleared []doctor.Anomaly) 
 	found.trimEnded()
 }
 
-// rememberOwn adds resolved problems of the quorum itself.
-func (c *checkup) rememberOwn(ended ...doctor.Ended) {
+// addQuorumEnded adds resolved findings about the quorum itself.
+func (c *evaluations) addQuorumEnded(ended ...doctor.Ended) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := latestFirst(ended, c.ownEnded)
-	c.ownEnded = all[:min(len(all), MaxEnded)]
+	all := latestFirst(ended, c.quorumEnded)
+	c.quorumEnded = all[:min(len(all), MaxEnded)]
 }
 
-// ownEnded returns the resolved problems of the quorum itself.
-func (l *Monitor) ownEnded() (all []doctor.Ended) {
+// quorumEnded returns the resolved findings about the quorum itself.
+func (l *Monitor) quorumEnded() (all []doctor.Ended) {
 	for _, p := range l.records(l.Now())[""].Ended {
 		if !p.Unseen {
 			all = append(all, doctor.Ended{Anomaly: p.Anomaly, Over: p.Over})
 		}
 	}
-	l.checkup.mu.Lock()
-	defer l.checkup.mu.Unlock()
-	return slices.DeleteFunc(append(all, l.checkup.ownEnded...), func(e doctor.Ended) bool {
+	l.evaluations.mu.Lock()
+	defer l.evaluations.mu.Unlock()
+	return slices.DeleteFunc(append(all, l.evaluations.quorumEnded...), func(e doctor.Ended) bool {
 		return l.Now().Sub(e.Over) > maxEndedAge
 	})
 }
 
-// latestFirst returns a new slice with the problems of both.
+// latestFirst merges two lists into a new slice, with the most recently resolved finding first.
 func latestFirst(some, others []doctor.Ended) []doctor.Ended {
 	all := append(append([]doctor.Ended{}, some...), others...)
 	slices.SortStableFunc(all, func(a, b doctor.Ended) int { return b.Over.Compare(a.Over) })
 	return all
 }
 
-// trimEnded drops the resolved anomalies that are too old or too many.
+// trimEnded drops the resolved findings that are older than maxEndedAge, or exceed MaxEnded.
 func (a *assessment) trimEnded() {
 	tooOld := func(resolved time.Time) bool { return a.Examined.Sub(resolved) > maxEndedAge }
 	a.Ended = slices.DeleteFunc(a.Ended, func(e doctor.Ended) bool { return tooOld(e.Over) })
@@ -181,11 +185,11 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// settle compares the recalled anomalies with found, and returns those that are resolved. One that is still there keeps
-// its earlier Since.
-func (c *checkup) settle(found *assessment) (over []doctor.Anomaly) {
+// resolveRecalled compares the recalled findings with found, and returns those that are resolved. A finding that is
+// still open keeps its earlier Since. The caller holds c.mu.
+func (c *evaluations) resolveRecalled(found *assessment) (over []doctor.Anomaly) {
 	c.recalled[found.Cluster] = slices.DeleteFunc(c.recalled[found.Cluster], func(a doctor.Anomaly) bool {
-		same := func(b doctor.Anomaly) bool { return isSame(a, b) }
+		same := func(b doctor.Anomaly) bool { return sameFinding(a, b) }
 		if i := slices.IndexFunc(found.Rows, same); i >= 0 {
 			if a.Since.Before(found.Rows[i].Since) {
 				found.Rows[i].Since = a.Since
@@ -201,15 +205,15 @@ func (c *checkup) settle(found *assessment) (over []doctor.Anomaly) {
 	return over
 }
 
-// isSame reports whether two findings in a cluster are the same anomaly.
-func isSame(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subject == b.Subject }
+// sameFinding reports whether two findings in a cluster have the same rule and subject.
+func sameFinding(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subject == b.Subject }
 
-// Recall imports the events and anomalies of a Monitor that watched the same quorum at an earlier time.
+// Recall imports the events and findings of a Monitor that followed the same quorum at an earlier time.
 func (l *Monitor) Recall(earlier *Monitor) {
 	l.quoted.recall(&earlier.quoted)
 	l.model.Recall(earlier.model)
-	c := l.checkup
-	c.rememberOwn(earlier.ownEnded()...)
+	c := l.evaluations
+	c.addQuorumEnded(earlier.quorumEnded()...)
 	c.running.Lock()
 	defer c.running.Unlock()
 	for _, cluster := range earlier.model.Clusters() {
@@ -222,10 +226,10 @@ func (l *Monitor) Recall(earlier *Monitor) {
 		c.recalled[cluster.Parent] = slices.DeleteFunc(open, func(a doctor.Anomaly) bool {
 			return a.Early
 		})
-		next := *cmp.Or(c.anomalies[cluster.Parent], unexamined(cluster.Parent))
+		next := *cmp.Or(c.assessments[cluster.Parent], unevaluated(cluster.Parent))
 		next.Ended = append(slices.Clip(next.Ended), known.Ended...)
 		next.EndedCut = later(next.EndedCut, known.EndedCut)
-		c.anomalies[cluster.Parent] = &next
+		c.assessments[cluster.Parent] = &next
 		c.mu.Unlock()
 	}
 }
@@ -233,34 +237,34 @@ func (l *Monitor) Recall(earlier *Monitor) {
 const (
 	// maxPeriods bounds the changes of a cluster's verdict that are kept.
 	maxPeriods = 1000
-	// verdictLife is how long a verdict counts without another examination.
-	verdictLife = 2 * maxEffort * pace
+	// maxVerdictAge is how long a verdict stays valid without another evaluation.
+	maxVerdictAge = 2 * maxSlowdown * minInterval
 )
 
-// course is the verdict over time. It is immutable.
-type course struct {
-	over    []apitypes.Period
-	current apitypes.Period
-	// noted is the last examination by this process's own clock, which shows whether the doctor has stood still.
-	noted time.Time
+// verdictTimeline is a cluster's verdict over time. It is immutable.
+type verdictTimeline struct {
+	finished []apitypes.Period
+	current  apitypes.Period
+	// lastEvaluatedAt comes from this process's own clock, and so reveals whether the doctor has stalled.
+	lastEvaluatedAt time.Time
 }
 
-// extended returns the course after another examination. watched is since when the quorum has been in sight.
-func (c course) extended(verdict doctor.Health, now, watched time.Time) course {
-	unbroken := time.Since(c.noted) <= verdictLife && !watched.After(c.current.Until)
+// extended returns the timeline after another evaluation. watched is when the quorum last became reachable.
+func (c verdictTimeline) extended(verdict doctor.Health, now, watched time.Time) verdictTimeline {
+	unbroken := time.Since(c.lastEvaluatedAt) <= maxVerdictAge && !watched.After(c.current.Until)
 	if unbroken {
 		c.current.Until = now
 	}
 	if !unbroken || c.current.State != string(verdict) {
-		c.over = slices.Concat(c.over[max(len(c.over)-maxPeriods, 0):], []apitypes.Period{c.current})
+		c.finished = slices.Concat(c.finished[max(len(c.finished)-maxPeriods, 0):], []apitypes.Period{c.current})
 		c.current = apitypes.Period{From: now, Until: now, State: string(verdict)}
 	}
-	c.noted = time.Now()
+	c.lastEvaluatedAt = time.Now()
 	return c
 }
 
-// periods returns all periods. The last one lasts until the next examination is overdue.
-func (c course) periods() []apitypes.Period {
-	c.current.Until = c.current.Until.Add(examineTimeout)
-	return slices.Concat(c.over, []apitypes.Period{c.current})
+// periods returns all periods. The last one lasts until the next evaluation is overdue.
+func (c verdictTimeline) periods() []apitypes.Period {
+	c.current.Until = c.current.Until.Add(evaluateTimeout)
+	return slices.Concat(c.finished, []apitypes.Period{c.current})
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
-// After a restart, earlier problems are either listed as resolved or keep their original start.
-func TestRecalledAnomalies(t *testing.T) {
+// After a restart, earlier findings are either listed as resolved or keep their original start.
+func TestRecalledFindingsEndOrKeepTheirStart(t *testing.T) {
 	watched(t, func(f *sourcetest.Quorum) {
 		cluster(f)
 		f.Put("/hbase/rs/whatever", nil, 1)
@@ -46,18 +46,18 @@ func TestRecalledAnomalies(t *testing.T) {
 		}
 		later := &assessment{Anomalies: doctor.Anomalies{Cluster: "/hbase", Rows: now.Rows,
 			Examined: now.Ended[0].Over.Add(25 * time.Hour)}}
-		if next.checkup.remember(later, &assessment{Anomalies: *now}, nil); len(later.Ended) != 0 {
+		if next.evaluations.addEnded(later, &assessment{Anomalies: *now}, nil); len(later.Ended) != 0 {
 			t.Errorf("a day later: %+v", later.Ended)
 		}
 	})
 }
 
 func TestResolvedProblemsSayThatTheyAreCut(t *testing.T) {
-	c, start := newCheckup(), time.Unix(0, 0)
+	c, start := newEvaluations(), time.Unix(0, 0)
 	var found *assessment
 	examine := func(after time.Duration, cleared ...doctor.Anomaly) {
 		next := &assessment{Anomalies: doctor.Anomalies{Examined: start.Add(after)}}
-		c.remember(next, found, cleared)
+		c.addEnded(next, found, cleared)
 		found = next
 	}
 	for n := range MaxEnded {
@@ -71,7 +71,7 @@ func TestResolvedProblemsSayThatTheyAreCut(t *testing.T) {
 	if len(found.Ended) != MaxEnded || !found.EndedCut.Equal(start) {
 		t.Errorf("got %d problems, cut at %v; want %d, cut at %v", len(found.Ended), found.EndedCut, MaxEnded, start)
 	}
-	untold := New(Options{}).forgotten(start, found.Examined, found)
+	untold := New(Options{}).describeForgotten(start, found.Examined, found)
 	if got, want := strings.Join(untold, " "), "only the latest 200 are kept"; !strings.Contains(got, want) {
 		t.Errorf("got %q as not known, want %q in it", got, want)
 	}
@@ -81,7 +81,7 @@ func TestResolvedProblemsSayThatTheyAreCut(t *testing.T) {
 }
 
 // A record can be older than the znodes of its moment. Its findings stand unless those znodes refute them.
-func TestOutdatedRecord(t *testing.T) {
+func TestOutdatedRecordStandsUnlessRefuted(t *testing.T) {
 	found := []doctor.Anomaly{{Rule: "M2", Severity: doctor.Critical}}
 	for name, c := range map[string]struct {
 		replay doctor.Anomalies

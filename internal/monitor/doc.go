@@ -1,32 +1,32 @@
-// Package lookout follows the HBase clusters of a quorum, runs the doctor on them, and answers questions about them.
-// The public package lookout is its front.
+// Package monitor follows the HBase clusters of a quorum, runs the doctor on them, and answers questions about them.
+// The public package lookout wraps it.
 //
-// New makes one from a Quorum, Run follows it until its context ends, through every
-// loss of the quorum. Reads are answered from memory and show what was seen last;
-// State says how old that is, and why. What is asked of the quorum itself (Znode,
-// Sessions, Watches, Traffic, About) fails at once where the quorum is away.
+// New creates a Monitor for a Quorum. Run follows the quorum until its context ends, and reconnects whenever it is
+// lost. Reads are served from memory and return the last known state; State reports how old that is, and why. Calls
+// that query the quorum itself (Znode, Sessions, Watches, Traffic, About) fail immediately while it is unreachable.
 //
-// What happened from one moment to another is on one page, an Incident; and the difference between
-// two moments is a Difference. Both need a Quorum that remembers (hbasemodel.Historian) to be whole,
-// and say what they lack.
+// An Incident reports what happened during a period, and a Difference compares two moments. Both are complete only if
+// the Quorum keeps a history (hbasemodel.Historian), and both note what is missing.
 //
-// Anomalies are looked for when something changed, at most about four times a
-// second, and every second because of the time; while the quorum is away they stay
-// as they were. What comes and goes is told as events of the Model. For the rules
-// the quorum is asked about its sessions once a second at most. What is over is
-// remembered for a day, and Recall takes it over from an earlier process. Changes tells
-// whoever shows all this when to look again.
+// The doctor's rules are evaluated after a change, at most about four times a second, and otherwise once a second,
+// because some rules depend on time. While the quorum is unreachable, the findings stay as they were. A finding that is
+// raised or cleared becomes an event of the Model. For the rules, the quorum's sessions are polled at most once a
+// second. Resolved findings are kept for a day, and Recall imports them from an earlier process. Changes notifies a
+// screen when it should refresh.
 //
-// In a server with a history, each examination is also recorded there. A view of the past shows that record, and
-// judges the replayed znodes only where nobody watched.
+// A server with a history also records each evaluation there. A view of the past shows that record, and uses the
+// findings from the replayed znodes only for the times when no doctor was running.
 //
-// Each examination stores one assessment of a cluster, its Anomalies. Function decide makes its Verdict, and every
-// screen, exit code and metric only shows that.
+// Each evaluation stores one assessment of a cluster, its Anomalies. Function decide computes the Verdict from it.
+// Every screen, exit code and metric only displays that verdict.
 //
-// Secrets are not shown: of the keys of tokens and of the configuration of peers
-// neither the value nor the bytes, of a digest in an ACL only the user.
+// HBaseOptions lets a Monitor call HBase's own servers, for region look-ups and for the doctor's probes.
 //
-// Public returns the view for visitors, which also hides all that ACLs protect. It is the one place that decides so.
+// Secrets are never shown. That covers both the decoded value and the raw bytes of token keys and of peer
+// configurations. For a digest in an ACL, only the user is shown.
+//
+// Public returns the view for visitors, which also hides everything that ACLs protect. No other code decides what a
+// visitor may see.
 //
 // Everything is safe for concurrent use. Run's goroutines end before it returns.
 package monitor

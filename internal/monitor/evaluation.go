@@ -16,58 +16,66 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-// checkup looks for anomalies in all clusters.
-type checkup struct {
-	running   sync.Mutex                   // held during an examination; guards the next three fields
-	examiners map[string]*doctor.Evaluator // by parent
-	events    []hbasemodel.Event           // the events that rules need
-	lastEvent uint64                       // the ID of the last event read
+// This file runs the doctor on each cluster. An evaluation combines a snapshot of the model with the polled facts
+// (facts.go), and stores the result as the cluster's assessment (assessment.go). On a large tree, evaluations are
+// spaced further apart.
 
-	// answered is closed when the quorum has answered the first round of questions, or has taken too long.
-	answered chan struct{}
-	proceed  func() // closes answered
+// evaluations holds the state of the doctor for all clusters.
+type evaluations struct {
+	// running is held during an evaluation, and guards the next three fields. It is locked before mu.
+	running    sync.Mutex
+	evaluators map[string]*doctor.Evaluator // by parent
+	events     []hbasemodel.Event           // the latest events that rules need, at most maxRuleEvents
+	lastEvent  uint64                       // the ID of the last event read
 
-	mu        sync.Mutex
-	facts     facts                  // the last answers
-	anomalies map[string]*assessment // the values are immutable
-	// recalled holds, by parent, the anomalies that an earlier process last found, until they are resolved.
+	// factsReady is closed when the first poll of the quorum has finished, or has taken too long. Evaluations wait for
+	// it.
+	factsReady     chan struct{}
+	markFactsReady func() // closes factsReady; may be called repeatedly
+
+	// mu guards the remaining fields.
+	mu          sync.Mutex
+	facts       facts                  // from the last poll
+	assessments map[string]*assessment // by parent; a stored assessment is immutable
+	// recalled holds, by parent, the findings that were open in an earlier process, until they are resolved.
 	recalled map[string][]doctor.Anomaly
-	// ownEnded are the resolved problems of the quorum itself, the latest first. The slice is immutable.
-	ownEnded []doctor.Ended
+	// quorumEnded are the resolved findings about the quorum itself, the latest first, and at most MaxEnded. The slice
+	// is immutable.
+	quorumEnded []doctor.Ended
 }
 
 // maxRuleEvents bounds the events that are kept for the rules.
 const maxRuleEvents = 256
 
-func newCheckup() *checkup {
-	answered := make(chan struct{})
-	return &checkup{
-		examiners: map[string]*doctor.Evaluator{}, anomalies: map[string]*assessment{},
-		recalled: map[string][]doctor.Anomaly{},
-		answered: answered, proceed: sync.OnceFunc(func() { close(answered) }),
+func newEvaluations() *evaluations {
+	factsReady := make(chan struct{})
+	return &evaluations{
+		evaluators: map[string]*doctor.Evaluator{}, assessments: map[string]*assessment{},
+		recalled:   map[string][]doctor.Anomaly{},
+		factsReady: factsReady, markFactsReady: sync.OnceFunc(func() { close(factsReady) }),
 	}
 }
 
-// set stores the quorum's latest answers.
-func (c *checkup) set(f facts) {
+// setFacts stores the quorum's latest answers.
+func (c *evaluations) setFacts(f facts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.facts = f
-	c.proceed()
+	c.markFactsReady()
 }
 
-// latest returns the anomalies of a cluster's last examination, or nil if there has been none.
-func (c *checkup) latest(parent string) *assessment {
+// latest returns the assessment from a cluster's last evaluation, or nil if there has been none.
+func (c *evaluations) latest(parent string) *assessment {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.anomalies[parent]
+	return c.assessments[parent]
 }
 
-// finds reports whether a rule has a current finding in any cluster.
-func (c *checkup) finds(rule string) bool {
+// hasFinding reports whether a rule has a current finding in any cluster.
+func (c *evaluations) hasFinding(rule string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, found := range c.anomalies {
+	for _, found := range c.assessments {
 		if slices.ContainsFunc(found.Rows, func(a doctor.Anomaly) bool { return a.Rule == rule }) {
 			return true
 		}
@@ -75,23 +83,23 @@ func (c *checkup) finds(rule string) bool {
 	return false
 }
 
-// Reevaluate looks for problems now. Call it after you have given the Model facts that do not come from the quorum.
+// Reevaluate evaluates all clusters now. Call it after you have given the Model facts that do not come from the quorum.
 func (l *Monitor) Reevaluate() {
-	l.examineNow()
-	l.changes.add()
+	l.evaluateNow()
+	l.changes.broadcast()
 }
 
-// examine examines every cluster, unless the quorum is unreachable.
-func (l *Monitor) examine(ctx context.Context) {
+// evaluate evaluates every cluster, unless the quorum is unreachable.
+func (l *Monitor) evaluate(ctx context.Context) {
 	defer supervisor.Step(ctx)()
-	c := l.checkup
+	c := l.evaluations
 	c.running.Lock()
 	defer c.running.Unlock()
 	if !l.live.Load() {
 		return
 	}
 	select {
-	case <-c.answered:
+	case <-c.factsReady:
 	case <-ctx.Done():
 	}
 	c.readEvents(l.model)
@@ -99,29 +107,29 @@ func (l *Monitor) examine(ctx context.Context) {
 	exists := map[string]bool{}
 	for _, cluster := range l.model.Clusters() {
 		parents, exists[cluster.Parent] = append(parents, cluster.Parent), true
-		l.noteAncestors(cluster)
+		l.cacheAncestors(cluster)
 	}
-	for parent := range c.examiners {
+	for parent := range c.evaluators {
 		if !exists[parent] {
-			delete(c.examiners, parent)
-			l.forgetWords(parent)
+			delete(c.evaluators, parent)
+			l.forgetRedaction(parent)
 		}
 	}
 	c.mu.Lock()
-	maps.DeleteFunc(c.anomalies, func(parent string, _ *assessment) bool { return !exists[parent] })
+	maps.DeleteFunc(c.assessments, func(parent string, _ *assessment) bool { return !exists[parent] })
 	facts := c.facts
 	c.mu.Unlock()
 	changed := false
 	for _, parent := range parents {
-		changed = l.examineOne(parent, parents, facts) || changed
+		changed = l.evaluateCluster(parent, parents, facts) || changed
 	}
 	if changed {
-		l.changes.add()
+		l.changes.broadcast()
 	}
 }
 
 // readEvents reads the new events, and keeps those that rules need.
-func (c *checkup) readEvents(m *hbasemodel.Model) {
+func (c *evaluations) readEvents(m *hbasemodel.Model) {
 	const most = 256
 	for {
 		events := m.Events(c.lastEvent, most).Events
@@ -138,51 +146,53 @@ func (c *checkup) readEvents(m *hbasemodel.Model) {
 	c.events = c.events[max(len(c.events)-maxRuleEvents, 0):]
 }
 
-// examineOne examines a cluster, and reports whether the findings have changed.
-func (l *Monitor) examineOne(parent string, parents []string, known facts) (changed bool) {
+// evaluateCluster evaluates one cluster, and reports whether its findings have changed. The caller holds
+// evaluations.running.
+func (l *Monitor) evaluateCluster(parent string, parents []string, known facts) (changed bool) {
 	snapshot, err := l.model.Snapshot(parent)
 	if err != nil { // the cluster has just been removed
 		return false
 	}
-	c, now := l.checkup, l.o.Now()
+	c, now := l.evaluations, l.o.Now()
 	x := &doctor.Input{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence, Restore: l.o.Restore}
 	for _, e := range c.events {
 		if e.Cluster == parent && now.Sub(e.Time) <= doctor.Memory {
 			x.Events = append(x.Events, e)
 		}
 	}
-	known.add(x)
+	known.addTo(x)
 	if l.IsPast() {
 		x.Untold.Probes = "the history does not record what HBase answered"
 	} else if l.hasProber() {
 		x.Untold.Probes = "HBase's servers have not been called yet"
 	}
-	if c.examiners[parent] == nil {
-		c.examiners[parent] = doctor.NewEvaluator(*l.o.Thresholds)
+	if c.evaluators[parent] == nil {
+		c.evaluators[parent] = doctor.NewEvaluator(*l.o.Thresholds)
 	}
-	report := c.examiners[parent].Evaluate(x)
+	report := c.evaluators[parent].Evaluate(x)
 	found := &assessment{evidence: gather(x), Anomalies: doctor.Anomalies{
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined,
 		Examined: now,
 		Silenced: report.Silenced,
 	}}
 	before := c.latest(parent)
-	l.carryOn(found, cmp.Or(before, found), x, report)
+	l.extendTimeline(found, cmp.Or(before, found), x, report)
 	c.mu.Lock()
-	c.remember(found, before, report.Cleared)
+	c.addEnded(found, before, report.Cleared)
 	c.mu.Unlock()
-	l.reword(*x, report, found)
+	l.redact(*x, report, found)
 	c.mu.Lock()
-	c.anomalies[parent] = found
+	c.assessments[parent] = found
 	c.mu.Unlock()
-	l.report(hbasemodel.AnomalyCleared, report.Cleared, now)
-	l.report(hbasemodel.AnomalyDoubtful, report.Doubtful, now)
-	l.report(hbasemodel.AnomalyRaised, report.Raised, now)
-	return !found.same(before)
+	l.addEvents(hbasemodel.AnomalyCleared, report.Cleared, now)
+	l.addEvents(hbasemodel.AnomalyDoubtful, report.Doubtful, now)
+	l.addEvents(hbasemodel.AnomalyRaised, report.Raised, now)
+	return !found.looksSame(before)
 }
 
-// carryOn adds an examination to what is known about the time before it.
-func (l *Monitor) carryOn(found, before *assessment, x *doctor.Input, report *doctor.Report) {
+// extendTimeline appends an evaluation to the cluster's past. A replay collects the resolved findings. A live Monitor
+// extends the verdict's timeline, logs what has changed, and writes to the finding log.
+func (l *Monitor) extendTimeline(found, before *assessment, x *doctor.Input, report *doctor.Report) {
 	if l.IsPast() {
 		found.outline, found.replayed = outlineOf(x.Snapshot), before.replayed
 		for _, a := range report.Cleared {
@@ -190,45 +200,47 @@ func (l *Monitor) carryOn(found, before *assessment, x *doctor.Input, report *do
 		}
 		return
 	}
-	verdict := decide(l.aged(found.evidence), found.Rows)
-	found.course = before.course.extended(verdict.State, x.Now, l.State().Since)
-	found.announced = l.announce(before.announced, found.Rows, x.Now)
+	verdict := decide(l.markStale(found.evidence), found.Rows)
+	found.timeline = before.timeline.extended(verdict.State, x.Now, l.State().Since)
+	found.logged = l.logChanges(before.logged, found.Rows, x.Now)
 	l.recordCluster(x, verdict, report)
 }
 
 const (
-	// The doctor examines at most so many clusters, or so many znodes, in each pace.
-	clustersPerPace, znodesPerPace = 50, 25_000
-	// maxEffort keeps the findings recent, however large the tree is.
-	maxEffort = 60
+	// The doctor evaluates at most this many clusters, or this many znodes, per minInterval.
+	clustersPerInterval, znodesPerInterval = 50, 25_000
+	// maxSlowdown keeps the findings recent, however large the tree is.
+	maxSlowdown = 60
 )
 
-// effortOf returns how many times less often than usual the doctor examines these clusters.
-func effortOf(clusters []*hbasemodel.Cluster) int {
+// slowdownFor returns the factor by which the pause between evaluations grows for these clusters.
+func slowdownFor(clusters []*hbasemodel.Cluster) int {
 	znodes := 0
 	for _, c := range clusters {
 		znodes += c.Counts.Znodes
 	}
-	return min(1+len(clusters)/clustersPerPace+znodes/znodesPerPace, maxEffort)
+	return min(1+len(clusters)/clustersPerInterval+znodes/znodesPerInterval, maxSlowdown)
 }
 
-// rest returns the pause between two examinations.
-func (l *Monitor) rest() time.Duration { return time.Duration(l.effort.Load()) * pace }
+// evaluationPause returns the pause between two evaluations.
+func (l *Monitor) evaluationPause() time.Duration {
+	return time.Duration(l.slowdown.Load()) * minInterval
+}
 
-// slowed says that the doctor works noticeably less often than usual. Otherwise it returns "".
-func (l *Monitor) slowed() string {
+// slowdownNote returns a note for users if the doctor runs noticeably less often than usual, and otherwise "".
+func (l *Monitor) slowdownNote() string {
 	switch {
-	case l.rest() < 2*period:
+	case l.evaluationPause() < 2*tickInterval:
 		return ""
 	case l.IsPast():
 		return "There are so many clusters or znodes that short problems may be missing"
 	}
 	return fmt.Sprintf("hquorum's doctor looks only every %.0f s, because there are so many clusters or znodes",
-		l.rest().Seconds())
+		l.evaluationPause().Seconds())
 }
 
-// examineTimeout is how long a caller waits for an examination that it has asked for.
-const examineTimeout = 3 * time.Second
+// evaluateTimeout is how long a caller waits for an evaluation that it has requested.
+const evaluateTimeout = 3 * time.Second
 
 // viewParts are the supervised parts on which the view of HBase depends, with what each of them provides.
 var viewParts = map[string]string{
@@ -238,8 +250,8 @@ var viewParts = map[string]string{
 	"prober":  "its checks of HBase's servers are",
 }
 
-// failed says which parts have failed on which the view depends. It returns "" if all work.
-func (l *Monitor) failed() string {
+// failedParts describes the viewParts that have failed. It returns "" if all work.
+func (l *Monitor) failedParts() string {
 	var all []string
 	for _, part := range l.parts.Load().States() {
 		provides := viewParts[part.Name]
@@ -255,14 +267,14 @@ func (l *Monitor) failed() string {
 	return strings.Join(all, "; ")
 }
 
-// examineNow examines every cluster for a caller that must not fail or hang with the doctor. It leaves a large
-// tree to the next regular examination.
-func (l *Monitor) examineNow() {
-	if l.slowed() != "" {
+// evaluateNow evaluates every cluster, and shields the caller from a doctor that panics or hangs. A large tree is left
+// to the next regular evaluation.
+func (l *Monitor) evaluateNow() {
+	if l.slowdownNote() != "" {
 		return
 	}
-	supervisor.Call(l.parts.Load().Part("doctor"), examineTimeout, func() any {
-		l.whole.examine(context.Background())
+	supervisor.Call(l.parts.Load().Part("doctor"), evaluateTimeout, func() any {
+		l.base.evaluate(context.Background())
 		return nil
 	})
 }

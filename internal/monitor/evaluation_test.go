@@ -13,7 +13,7 @@ import (
 func TestManyClustersSlowTheDoctor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := sourcetest.NewQuorum(time.Now)
-		for i := range 15 * clustersPerPace {
+		for i := range 15 * clustersPerInterval {
 			q.Put(fmt.Sprintf("/h%d/hbaseid", i), nil, 0)
 		}
 		l := New(Options{Quorum: q})

@@ -11,28 +11,32 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
+// This file polls the quorum for the facts that the doctor's rules need besides the znodes: its settings, sessions,
+// watches and failed requests.
+
 const (
-	// askTime bounds one round of questions; answers of many servers take a while.
-	askTime = 10 * time.Second
-	// firstAnswers is how long the first checkup waits for answers.
-	firstAnswers = time.Second
-	// askAgain is when a quorum that does not tell something is asked for it again,
-	// and how often it is asked what it is.
-	askAgain = 30 * time.Second
-	// stale is for how long an answer stands in for one that failed to come.
-	stale = 10 * time.Second
+	// pollTimeout bounds one poll. Collecting the responses of many servers takes a while.
+	pollTimeout = 10 * time.Second
+	// firstPollWait is how long the first evaluation waits for the first poll.
+	firstPollWait = time.Second
+	// slowPollInterval is how often About is polled, and how often a query that the quorum does not support is retried.
+	slowPollInterval = 30 * time.Second
+	// maxAnswerAge is how long the last answer is still used while queries fail.
+	maxAnswerAge = 10 * time.Second
 )
 
-// answer is the last answer to a question.
+// answer caches the last result of one query.
 type answer[A any] struct {
-	value A         // the zero value where err says why it is not known
-	err   error     // of the last question
-	at    time.Time // when there was a value
-	next  time.Time // when to ask again
+	value A         // the zero value if err is set
+	err   error     // why there is no value
+	at    time.Time // when the query last succeeded
+	next  time.Time // when the query is due again
 }
 
-// ask asks anew if it is time to.
-func (a *answer[A]) ask(ctx context.Context, now time.Time, every time.Duration, question func(context.Context) (A, error)) {
+// poll repeats the query if it is due.
+func (a *answer[A]) poll(
+	ctx context.Context, now time.Time, every time.Duration, question func(context.Context) (A, error),
+) {
 	if now.Before(a.next) {
 		return
 	}
@@ -43,14 +47,14 @@ func (a *answer[A]) ask(ctx context.Context, now time.Time, every time.Duration,
 		a.value, a.err, a.at = value, nil, now
 		return
 	case errors.Is(err, hbasemodel.ErrNotTold):
-		a.next = now.Add(max(every, askAgain))
-	case now.Sub(a.at) < stale:
+		a.next = now.Add(max(every, slowPollInterval))
+	case now.Sub(a.at) < maxAnswerAge:
 		return
 	}
 	a.value, a.err = *new(A), err
 }
 
-// reason says why there is no value, empty if there is one.
+// reason returns why there is no value, or "" if there is one.
 func (a *answer[A]) reason() string {
 	if a.err == nil {
 		return ""
@@ -58,7 +62,7 @@ func (a *answer[A]) reason() string {
 	return a.err.Error()
 }
 
-// facts are what the quorum was asked for the rules.
+// facts are the results of polling the quorum for the doctor's rules.
 type facts struct {
 	about    answer[hbasemodel.About]
 	sessions answer[[]*hbasemodel.Session]
@@ -66,47 +70,47 @@ type facts struct {
 	traffic  answer[*hbasemodel.Traffic]
 }
 
-// askOften asks the quorum, once a second at most, while it is there.
-func (l *Monitor) askOften(ctx context.Context) {
-	tick := time.NewTicker(period)
+// pollLoop polls the quorum at most once a second, while it is reachable.
+func (l *Monitor) pollLoop(ctx context.Context) {
+	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	var f facts
 	for {
 		select {
 		case <-tick.C:
-		case <-l.woken:
+		case <-l.connected:
 		case <-ctx.Done():
 			return
 		}
 		if l.live.Load() {
-			f.ask(ctx, l)
-			l.checkup.set(f)
+			f.poll(ctx, l)
+			l.evaluations.setFacts(f)
 		}
 	}
 }
 
-// ask asks for what is due.
-func (f *facts) ask(ctx context.Context, l *Monitor) {
-	defer supervisor.Within(ctx, askTime)()
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// poll runs the queries that are due.
+func (f *facts) poll(ctx context.Context, l *Monitor) {
+	defer supervisor.Within(ctx, pollTimeout)()
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	now := l.o.Now()
-	const every = period * 9 / 10 // a tick may come early
-	f.about.ask(ctx, now, askAgain, l.o.Quorum.About)
+	const every = tickInterval * 9 / 10 // a tick may come early
+	f.about.poll(ctx, now, slowPollInterval, l.o.Quorum.About)
 	if f.about.err != nil {
 		f.about.next = now.Add(every)
 	}
-	f.sessions.ask(ctx, now, every, func(ctx context.Context) ([]*hbasemodel.Session, error) {
+	f.sessions.poll(ctx, now, every, func(ctx context.Context) ([]*hbasemodel.Session, error) {
 		rows, err := l.namedSessions(ctx)
 		if err == nil && rows == nil {
 			rows = []*hbasemodel.Session{}
 		}
-		l.completeSuspects(ctx, rows)
+		l.completeSessions(ctx, rows)
 		l.model.Roles(rows)
 		return rows, err
 	})
-	f.watches.ask(ctx, now, every, l.watchTotals)
-	f.traffic.ask(ctx, now, every, l.allTraffic)
+	f.watches.poll(ctx, now, every, l.watchTotals)
+	f.traffic.poll(ctx, now, every, l.allTraffic)
 }
 
 // watchTotals counts the watches. It leaves out their paths if the source can, because no rule looks at those.
@@ -119,9 +123,9 @@ func (l *Monitor) watchTotals(ctx context.Context) (*hbasemodel.Watches, error) 
 	return l.o.Quorum.Watches(ctx)
 }
 
-// completeSuspects asks the other members about those of their sessions on which a finding depends: that of a silent
-// server, or all while a master listens only on loopback. Asking about all of them every second would cost too much.
-func (l *Monitor) completeSuspects(ctx context.Context, sessions []*hbasemodel.Session) {
+// completeSessions asks the other members about the sessions on which a finding depends: those of silent servers, or
+// all sessions while a master listens only on loopback. Asking about all of them every second would cost too much.
+func (l *Monitor) completeSessions(ctx context.Context, sessions []*hbasemodel.Session) {
 	if l.o.PeerStatus == nil {
 		return
 	}
@@ -137,8 +141,8 @@ func (l *Monitor) completeSuspects(ctx context.Context, sessions []*hbasemodel.S
 	}
 }
 
-// add puts the answers into a case.
-func (f *facts) add(c *doctor.Input) {
+// addTo copies the facts into the doctor's input.
+func (f *facts) addTo(c *doctor.Input) {
 	c.About = f.about.value
 	c.Sessions, c.Watches, c.Traffic = f.sessions.value, f.watches.value, f.traffic.value
 	c.Asked = f.sessions.at

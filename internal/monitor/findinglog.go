@@ -16,13 +16,16 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// details are what the logbook stores with a verdict.
-type details struct {
+// This file connects the Monitor to the finding log (incident.FindingLog). A live Monitor writes each evaluation to it.
+// A view of the past reads it back, and merges it with the findings from the replayed znodes.
+
+// verdictDetails are what the finding log stores with a verdict.
+type verdictDetails struct {
 	Verdict doctor.Verdict `json:"verdict"`
 	Outline outline        `json:"outline"`
 }
 
-// outline is enough of a cluster's znodes to tell whether the doctor had seen the latest changes.
+// outline summarizes a cluster's znodes. Comparing two outlines shows whether the doctor had seen the latest changes.
 type outline struct {
 	Up      bool  `json:"up"`
 	Epoch   int64 `json:"epoch"`
@@ -39,22 +42,23 @@ func outlineOf(s *hbasemodel.Snapshot) outline {
 	return o
 }
 
-// logbookOf returns the logbook that a Monitor writes, or reads if it shows the past. It returns nil if there is none.
-func logbookOf(o Options) *incident.FindingLog {
+// findingLogOf returns the finding log that a Monitor writes, or reads if it shows the past. It returns nil if there is
+// none.
+func findingLogOf(o Options) *incident.FindingLog {
 	switch holder, holds := o.Quorum.(incident.LogHolder); {
 	case o.Present != nil:
-		return o.Present.book
-	case !holds, o.Past != nil && len(o.Silence) > 0: // the caller wants another judgement than the recorded one
+		return o.Present.findingLog
+	case !holds, o.Past != nil && len(o.Silence) > 0: // the caller wants a new evaluation, not the recorded one
 		return nil
 	default:
 		return holder.Logbook()
 	}
 }
 
-// recordCluster gives the logbook an examination of a cluster.
+// recordCluster writes an evaluation of a cluster to the finding log.
 func (l *Monitor) recordCluster(c *doctor.Input, v doctor.Verdict, r *doctor.Report) {
 	v.LeftAlone = nil // it can have thousands of tables, and Omitted sums them up
-	d := details{Verdict: v, Outline: outlineOf(c.Snapshot)}
+	d := verdictDetails{Verdict: v, Outline: outlineOf(c.Snapshot)}
 	x := incident.Evaluation{Cluster: c.Snapshot.Cluster.Parent, At: c.Now}
 	if m := c.Snapshot.Masters.Active; m != nil && m.Readiness != nil {
 		x.Masters = map[int64]*hbasemodel.Readiness{m.Origin.Czxid: m.Readiness}
@@ -65,16 +69,17 @@ func (l *Monitor) recordCluster(c *doctor.Input, v doctor.Verdict, r *doctor.Rep
 }
 
 func (l *Monitor) record(x incident.Evaluation, r *doctor.Report) {
-	if l.book == nil {
+	if l.findingLog == nil {
 		return
 	}
 	x.Found, x.Silenced, x.Skipped, x.Resolved = r.Anomalies, r.Silenced, r.NotExamined, r.Cleared
-	x.Expires = l.Now().Add(2 * (l.rest() + examineTimeout))
-	l.book.Note(x)
+	x.Expires = l.Now().Add(2 * (l.evaluationPause() + evaluateTimeout))
+	l.findingLog.Note(x)
 }
 
-// announce logs the problems that have begun or ended. It takes and returns those whose end is still to be logged.
-func (l *Monitor) announce(open, found []doctor.Anomaly, now time.Time) (still []doctor.Anomaly) {
+// logChanges writes a log message for each finding that has begun or ended. open lists the findings whose start has
+// been logged, but not their end. The result is the new value of that list.
+func (l *Monitor) logChanges(open, found []doctor.Anomaly, now time.Time) (still []doctor.Anomaly) {
 	about := func(e *zerolog.Event, a doctor.Anomaly) *zerolog.Event {
 		if a.Cluster != "" {
 			e = e.Str("cluster", a.Cluster)
@@ -96,7 +101,7 @@ func (l *Monitor) announce(open, found []doctor.Anomaly, now time.Time) (still [
 		still = append(still, a)
 	}
 	for _, a := range found {
-		if !has(still, a) {
+		if !containsFinding(still, a) {
 			about(l.o.Log.Warn(), a).Str("finding", a.Message).Msg("a problem has begun")
 			still = append(still, a)
 		}
@@ -104,38 +109,39 @@ func (l *Monitor) announce(open, found []doctor.Anomaly, now time.Time) (still [
 	return still
 }
 
-// has reports whether an anomaly is among some findings of its cluster.
-func has(all []doctor.Anomaly, a doctor.Anomaly) bool {
-	return slices.ContainsFunc(all, func(b doctor.Anomaly) bool { return isSame(a, b) })
+// containsFinding reports whether all contains a. All findings must be from one cluster.
+func containsFinding(all []doctor.Anomaly, a doctor.Anomaly) bool {
+	return slices.ContainsFunc(all, func(b doctor.Anomaly) bool { return sameFinding(a, b) })
 }
 
-// records returns what the logbook knows from a time until the moment that a view of the past shows.
+// records reads the finding log from the given time up to the moment that a view of the past shows. It returns nil for
+// a live Monitor, and during the replay.
 func (l *Monitor) records(from time.Time) map[string]incident.LogRecord {
 	switch {
-	case l.book == nil || !l.IsPast() || !l.o.Past.There():
+	case l.findingLog == nil || !l.IsPast() || !l.o.Past.There():
 		return nil
 	case l.Now().Sub(from) > maxEndedAge:
-		return l.book.Read(from, l.Now())
+		return l.findingLog.Read(from, l.Now())
 	}
 	return l.lastDay()
 }
 
-// addRecord completes the assessment of a past moment. For the time that the doctor watched, its record replaces what
-// the replay of the znodes has found.
+// addRecord completes the assessment of a past moment. For the time that the doctor was running, its record replaces
+// what the replay of the znodes has found.
 func (a *assessment) addRecord(r incident.LogRecord) {
-	var d details
+	var d verdictDetails
 	if json.Unmarshal(r.Details, &d) == nil && d.Outline == a.outline {
 		d.Verdict.Missing = a.Verdict.Missing
 		a.Verdict, a.Rows, a.Silenced = d.Verdict, append([]doctor.Anomaly{}, r.Found...), r.Silenced
 		a.NotExamined = append([]doctor.NotExamined{}, r.Skipped...)
-	} else { // nobody watched, or the doctor had yet to see the latest change
-		standing := slices.DeleteFunc(slices.Clone(r.Found), a.refutes)
-		a.Rows = append(without(a.Rows, standing), standing...)
+	} else { // the doctor was not running, or had not seen the latest change yet
+		unrefuted := slices.DeleteFunc(slices.Clone(r.Found), a.refutes)
+		a.Rows = append(without(a.Rows, unrefuted), unrefuted...)
 		slices.SortStableFunc(a.Rows, worstFirst)
 		a.Verdict = decide(a.evidence, a.Rows)
 	}
 	a.Pending, a.Ended, a.EndedCut = without(a.Pending, a.Rows), []doctor.Ended{}, time.Time{}
-	for _, p := range slices.Backward(a.over(r)) {
+	for _, p := range slices.Backward(a.endedFindings(r)) {
 		if p.Unseen && a.Examined.Sub(p.Over) <= incident.MaxBreak {
 			a.undecided = append(a.undecided, p.Anomaly)
 		} else {
@@ -145,22 +151,23 @@ func (a *assessment) addRecord(r incident.LogRecord) {
 	a.trimEnded()
 }
 
-// refutes reports whether the assessment has applied the whole rule of an earlier finding, and has not found it.
+// refutes reports whether the assessment has fully evaluated the rule of an earlier finding, and has not found it
+// again.
 func (a *assessment) refutes(found doctor.Anomaly) bool {
 	skipped := slices.ContainsFunc(a.NotExamined, func(n doctor.NotExamined) bool { return n.Rule == found.Rule })
-	return !skipped && !has(a.Rows, found) && !has(a.Pending, found)
+	return !skipped && !containsFinding(a.Rows, found) && !containsFinding(a.Pending, found)
 }
 
 func without(all, some []doctor.Anomaly) []doctor.Anomaly {
-	return slices.DeleteFunc(slices.Clone(all), func(a doctor.Anomaly) bool { return has(some, a) })
+	return slices.DeleteFunc(slices.Clone(all), func(a doctor.Anomaly) bool { return containsFinding(some, a) })
 }
 
-// over returns the problems that a view of the past knows to have ended, in the order of their ends. The replay adds
-// those that the doctor missed, and the ends that it did not see.
-func (a *assessment) over(r incident.LogRecord) []incident.Problem {
+// endedFindings returns the findings that had ended by the moment of a view of the past, ordered by their end. The
+// replay supplies those that the doctor missed, and the end times that it did not see.
+func (a *assessment) endedFindings(r incident.LogRecord) []incident.Problem {
 	lasts := func(p incident.Problem) bool {
 		return slices.ContainsFunc(a.Rows, func(b doctor.Anomaly) bool {
-			return isSame(p.Anomaly, b) && b.Since.Before(p.Over)
+			return sameFinding(p.Anomaly, b) && b.Since.Before(p.Over)
 		})
 	}
 	all := slices.DeleteFunc(slices.Clone(r.Ended), func(p incident.Problem) bool { return p.Unseen && lasts(p) })
@@ -169,21 +176,21 @@ func (a *assessment) over(r incident.LogRecord) []incident.Problem {
 		if r.Watched(p.Since, p.Over) {
 			continue
 		}
-		twin := slices.IndexFunc(all[:recorded], func(q incident.Problem) bool {
-			return isSame(p.Anomaly, q.Anomaly) && p.Since.Before(q.Over) && q.Since.Before(p.Over)
+		match := slices.IndexFunc(all[:recorded], func(q incident.Problem) bool {
+			return sameFinding(p.Anomaly, q.Anomaly) && p.Since.Before(q.Over) && q.Since.Before(p.Over)
 		})
 		switch {
-		case twin < 0 && (!has(r.Found, p.Anomaly) || !lasts(p)):
+		case match < 0 && (!containsFinding(r.Found, p.Anomaly) || !lasts(p)):
 			all = append(all, p)
-		case twin >= 0 && all[twin].Unseen:
-			all[twin].Over, all[twin].Unseen = later(p.Over, all[twin].Over), false
+		case match >= 0 && all[match].Unseen:
+			all[match].Over, all[match].Unseen = later(p.Over, all[match].Over), false
 		}
 	}
 	slices.SortStableFunc(all, func(p, q incident.Problem) int { return p.Over.Compare(q.Over) })
 	return all
 }
 
-// reportRecorded adds events for the recorded problems that a replay of the znodes cannot find.
+// reportRecorded adds events for the recorded findings that a replay of the znodes cannot reproduce.
 func (l *Monitor) reportRecorded() {
 	events := l.model.Events(0, math.MaxInt).Events
 	events = slices.DeleteFunc(events, func(e hbasemodel.Event) bool { return e.Kind != hbasemodel.AnomalyRaised })
@@ -197,15 +204,15 @@ func (l *Monitor) reportRecorded() {
 		}
 		for _, p := range problems {
 			replayed := slices.ContainsFunc(events, func(e hbasemodel.Event) bool {
-				during := !e.Time.Before(p.Since.Add(-period)) && !e.Time.After(p.Over.Add(period))
+				during := !e.Time.Before(p.Since.Add(-tickInterval)) && !e.Time.After(p.Over.Add(tickInterval))
 				return during && e.Cluster == cluster && e.Name == p.Rule
 			})
 			if replayed || p.Early {
 				continue
 			}
-			l.report(hbasemodel.AnomalyRaised, []doctor.Anomaly{p.Anomaly}, p.Since)
+			l.addEvents(hbasemodel.AnomalyRaised, []doctor.Anomaly{p.Anomaly}, p.Since)
 			if !p.Unseen {
-				l.report(hbasemodel.AnomalyCleared, []doctor.Anomaly{p.Anomaly}, p.Over)
+				l.addEvents(hbasemodel.AnomalyCleared, []doctor.Anomaly{p.Anomaly}, p.Over)
 			}
 		}
 	}

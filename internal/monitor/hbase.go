@@ -14,13 +14,16 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 )
 
-// HBaseOptions says how HBase's servers are called.
+// This file lets a Monitor call HBase's own servers: for region look-ups, and for the doctor's probes. hquorum serve,
+// hquorum dashboard and Go programs all use it, so they make the same calls and trust the same clusters.
+
+// HBaseOptions configure the calls to HBase's servers.
 type HBaseOptions struct {
-	// RPC, Named and Counters are those of probe.Options.
+	// RPC, Named and Counters are passed on to probe.Options.
 	RPC      hbaserpc.Options
 	Named    []string
 	Counters bool
-	// Networks is that of probe.Quorum.
+	// Networks is passed on to probe.Quorum.
 	Networks []netip.Prefix
 	// Member is the hquorum server in this process, or nil.
 	Member *ProbingMember
@@ -34,7 +37,8 @@ type ProbingMember struct {
 	Origins func() map[hbasemodel.SessionID]string
 }
 
-// LookUp gives l an atlas, and returns it. Call it before Check, and before l is served. The caller closes the atlas.
+// LookUp creates a locator pool for l, and returns it. Call it before Check, and before l is served. The caller closes
+// the pool.
 func (o HBaseOptions) LookUp(l *Monitor) *regions.Pool {
 	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
 		l.Model().NoteLogin("")
@@ -73,13 +77,13 @@ func (o HBaseOptions) Origins(ctx context.Context, l *Monitor) map[hbasemodel.Se
 			all[id] = from.Addr().Unmap()
 		}
 	}
-	var told map[hbasemodel.SessionID]string
+	var addresses map[hbasemodel.SessionID]string
 	if o.Member != nil {
-		told = o.Member.Origins()
+		addresses = o.Member.Origins()
 	} else {
-		told = l.Origins(ctx)
+		addresses = l.Origins(ctx)
 	}
-	for id, address := range told {
+	for id, address := range addresses {
 		add(id, address)
 	}
 	if len(all) > 0 {
@@ -93,20 +97,20 @@ func (o HBaseOptions) Origins(ctx context.Context, l *Monitor) map[hbasemodel.Se
 	return all
 }
 
-// UseLocators makes a answer the look-ups of l and its views. Call it before l is served. The caller closes a.
-func (l *Monitor) UseLocators(a *regions.Pool) { l.atlas.Store(a) }
+// UseLocators makes the pool a serve the look-ups of l and its views. Call it before l is served. The caller closes a.
+func (l *Monitor) UseLocators(a *regions.Pool) { l.locators.Store(a) }
 
-// Locators returns what answers look-ups for the reader of l, or nil if nothing does.
-func (l *Monitor) Locators() *regions.Pool { return l.atlas.Load().For(l.model) }
+// Locators returns the locator pool, restricted to what this view may see. It returns nil if there is no pool.
+func (l *Monitor) Locators() *regions.Pool { return l.locators.Load().For(l.model) }
 
-// WantVerdict says that somebody cares for the verdict, so that Run starts Options.Checks.
-func (l *Monitor) WantVerdict() { l.wantOnce.Do(func() { close(l.wanted) }) }
+// WantVerdict signals that a caller needs the verdict, so that Run starts Options.Checks.
+func (l *Monitor) WantVerdict() { l.wantOnce.Do(func() { close(l.verdictWanted) }) }
 
 // checkIfWanted runs Options.Checks from the first call of WantVerdict until ctx ends.
 func (l *Monitor) checkIfWanted(ctx context.Context) {
 	select {
-	case <-l.wanted:
-		l.o.Checks(ctx, l.whole)
+	case <-l.verdictWanted:
+		l.o.Checks(ctx, l.base)
 	case <-ctx.Done():
 	}
 }

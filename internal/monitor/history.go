@@ -21,8 +21,12 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-// History returns the latest changes, up to most of them. If the quorum keeps no history, Told is false and there is no
-// error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or says why the quorum could not answer.
+// This file answers questions from the quorum's history: which znodes have changed (History), and how two moments
+// differ (Difference). It also has the sink through which a view of the past replays that history.
+
+// History returns the latest changes, at most the given number. If the quorum keeps no history, Told is false and there
+// is no error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or explains why the quorum could not
+// answer.
 func (l *Monitor) History(ctx context.Context, of sourceapi.Changed, most int) (*apitypes.History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
@@ -50,13 +54,13 @@ func (l *Monitor) History(ctx context.Context, of sourceapi.Changed, most int) (
 	}
 	var last []sourceapi.Change // a ring buffer once it is full
 	count := 0
-	rights, hidden := l.survey(ctx), 0
-	err := rights.refuseUnlisted(of.Path)
+	acls, hidden := l.checkACLs(ctx), 0
+	err := acls.refuseUnlisted(of.Path)
 	if err != nil {
 		return nil, err
 	}
 	h.Since, err = someChanges(ctx, historian, of, own, selects, func(c sourceapi.Change) {
-		if !rights.showsChange(&c) {
+		if !acls.showsChange(&c) {
 			hidden++
 			return
 		}
@@ -82,7 +86,7 @@ func (l *Monitor) History(ctx context.Context, of sourceapi.Changed, most int) (
 	h.Cut = count > len(last)
 	for i := range last {
 		c := &last[(count+i)%len(last)]
-		if !rights.showsChange(c) { // it was protected later on
+		if !acls.showsChange(c) { // it was protected later on
 			hidden++
 			continue
 		}
@@ -118,7 +122,7 @@ func (l *Monitor) Difference(ctx context.Context, from time.Time) (*apitypes.Dif
 	if err := historian.Was(ctx, from, model); err != nil {
 		return nil, err
 	}
-	if err := historian.Was(ctx, d.To, &explained{model, l.model}); err != nil {
+	if err := historian.Was(ctx, d.To, &departureCopier{model, l.model}); err != nil {
 		return nil, err
 	}
 	for _, e := range l.publicView(model).Events(0, maxDifferences).Events {
@@ -132,16 +136,16 @@ func (l *Monitor) Difference(ctx context.Context, from time.Time) (*apitypes.Dif
 
 // attribute sets the time and the author of each row from the last change to its znode.
 func (l *Monitor) attribute(ctx context.Context, historian sourceapi.Historian, d *apitypes.Difference) error {
-	type fate struct{ last, deleted *sourceapi.Change }
-	fates := map[string]*fate{} // by path
+	type lastChanges struct{ last, deleted *sourceapi.Change }
+	byPath := map[string]*lastChanges{} // by path
 	for _, h := range d.Rows {
-		fates[h.Origin.Path] = &fate{}
+		byPath[h.Origin.Path] = &lastChanges{}
 	}
 	all := sourceapi.Changed{Path: "/", Below: true, Since: d.From}
-	paths := slices.AppendSeq([]string{}, maps.Keys(fates)) // nil would mean all
-	differs := func(path string, _ *sourceapi.Change) bool { return fates[path] != nil }
+	paths := slices.AppendSeq([]string{}, maps.Keys(byPath)) // nil would mean all
+	differs := func(path string, _ *sourceapi.Change) bool { return byPath[path] != nil }
 	_, err := someChanges(ctx, historian, all, paths, differs, func(c sourceapi.Change) {
-		f := fates[cmp.Or(c.After, c.Before).Path]
+		f := byPath[cmp.Or(c.After, c.Before).Path]
 		if f.last = &c; c.After == nil {
 			f.deleted = &c
 		}
@@ -151,9 +155,9 @@ func (l *Monitor) attribute(ctx context.Context, historian sourceapi.Historian, 
 	}
 	for i := range d.Rows {
 		h := &d.Rows[i]
-		c := fates[h.Origin.Path].last
+		c := byPath[h.Origin.Path].last
 		if h.Cause != "" { // another server may have the znode by now
-			c = fates[h.Origin.Path].deleted
+			c = byPath[h.Origin.Path].deleted
 		}
 		if c == nil {
 			continue
@@ -171,17 +175,17 @@ func (l *Monitor) attribute(ctx context.Context, historian sourceapi.Historian, 
 	return nil
 }
 
-// explained is a sink that copies the causes of departures from another model after each Reset.
-type explained struct {
+// departureCopier is a sink that copies the causes of departures from another model after each Reset.
+type departureCopier struct {
 	*hbasemodel.Model
-	known *hbasemodel.Model
+	source *hbasemodel.Model
 }
 
 // Reset implements hbasemodel.Sink.
-func (e *explained) Reset() {
+func (e *departureCopier) Reset() {
 	e.Model.Reset()
-	for _, c := range e.known.Clusters() {
-		if left, err := e.known.Departures(c.Parent); err == nil {
+	for _, c := range e.source.Clusters() {
+		if left, err := e.source.Departures(c.Parent); err == nil {
 			for _, row := range left.Rows {
 				e.Departed(row.Departure)
 			}
@@ -191,8 +195,9 @@ func (e *explained) Reset() {
 
 // change decodes a change for users.
 func (l *Monitor) change(c *sourceapi.Change) (*apitypes.Change, error) {
-	shown := &apitypes.Change{Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User,
-		Cause: c.Cause}
+	shown := &apitypes.Change{
+		Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Session: c.Session, Address: c.Address, User: c.User, Cause: c.Cause,
+	}
 	shown.Crashed = c.Crashed
 	if c.Owned != nil {
 		shown.Server = l.serverOf(c.Owned)
@@ -286,19 +291,20 @@ func flatten(fields map[string]string, name string, message any) {
 // selector chooses changes by their path, kind, time and author. The other fields of c may not be set yet.
 type selector = func(path string, c *sourceapi.Change) bool
 
-// selective is a Historian that is cheaper if it knows which changes are wanted.
-type selective interface {
+// filteringHistorian is a Historian that does less work if it knows which changes are wanted.
+type filteringHistorian interface {
 	SomeChanges(
 		ctx context.Context, of sourceapi.Changed, paths []string, selects selector, each func(sourceapi.Change),
 	) (since time.Time, err error)
 }
 
-// someChanges is h.Changes for the changes that selects chooses. Unless paths is nil, it has the znodes of all those.
+// someChanges is like h.Changes, but delivers only the changes that selects accepts. paths is a hint: unless it is nil,
+// it must list the znodes of all those changes.
 func someChanges(
 	ctx context.Context, h sourceapi.Historian, of sourceapi.Changed, paths []string,
 	selects selector, each func(sourceapi.Change),
 ) (since time.Time, err error) {
-	if s, is := h.(selective); is {
+	if s, is := h.(filteringHistorian); is {
 		return s.SomeChanges(ctx, of, paths, selects, each)
 	}
 	return h.Changes(ctx, of, func(c sourceapi.Change) {
@@ -308,7 +314,7 @@ func someChanges(
 	})
 }
 
-// peeker is a Quorum for which a znode's data and children cost more than the rest.
+// peeker is a Quorum that can read a znode more cheaply without its data and children.
 type peeker interface {
 	Peek(ctx context.Context, path string) (hbasemodel.Znode, error)
 }
@@ -340,34 +346,34 @@ type Past interface {
 	There() bool
 }
 
-// player is the sink for a replay of the history. It runs the doctor as the replay advances.
-type player struct {
+// replaySink is the sink for a replay of the history. It runs the doctor as the replay advances.
+type replaySink struct {
 	sink
 	ctx     context.Context
 	facts   facts
 	outage  hbasemodel.Outage // the last one
-	skipped int               // states since the last examination
+	skipped int               // states since the last evaluation
 }
 
 // Outage implements hbasemodel.OutageSink.
-func (p *player) Outage(o hbasemodel.Outage) {
+func (p *replaySink) Outage(o hbasemodel.Outage) {
 	p.outage = o
 	p.Model.Outage(o)
 }
 
 // Ready implements hbasemodel.Sink.
-func (p *player) Ready(zxid int64, at time.Time) {
+func (p *replaySink) Ready(zxid int64, at time.Time) {
 	p.Model.Ready(zxid, at)
 	p.l.live.Store(true)
 	p.skipped++
-	if effort := int(p.l.effort.Load()); p.skipped < effort && !p.l.o.Past.There() {
+	if slowdown := int(p.l.slowdown.Load()); p.skipped < slowdown && !p.l.o.Past.There() {
 		return
 	}
 	p.skipped = 0
-	p.l.effort.Store(int32(effortOf(p.Clusters())))
-	p.facts.ask(p.ctx, p.l)
-	p.l.checkup.set(p.facts)
-	p.l.examine(p.ctx)
+	p.l.slowdown.Store(int32(slowdownFor(p.Clusters())))
+	p.facts.poll(p.ctx, p.l)
+	p.l.evaluations.setFacts(p.facts)
+	p.l.evaluate(p.ctx)
 	if p.l.o.Past.There() {
 		p.l.reportRecorded()
 		problem := ""
@@ -384,5 +390,5 @@ func (l *Monitor) sink(ctx context.Context) hbasemodel.Sink {
 	if l.o.Past == nil {
 		return s
 	}
-	return &player{sink: s, ctx: ctx}
+	return &replaySink{sink: s, ctx: ctx}
 }

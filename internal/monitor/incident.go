@@ -16,7 +16,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// LongestIncident is the longest span of an Incident: a week, from any time of its first day.
+// This file collects the facts about a period from the model, the history and the other members, and notes what is
+// missing. Package incident turns those facts into a report.
+
+// LongestIncident is the longest period of an Incident: a week, plus a day so that it can begin at any time of day.
 const LongestIncident = 8 * 24 * time.Hour
 
 // Incident returns what happened to the cluster under parent between from and Now. An error is hbasemodel.ErrNoCluster,
@@ -26,23 +29,23 @@ func (l *Monitor) Incident(ctx context.Context, parent string, from time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	whole, err := l.assess(parent)
+	full, err := l.assess(parent)
 	if err != nil {
 		return nil, err
 	}
-	wrong := *whole
+	visible := *full
 	if l.visitor {
-		l.publicAssessment(&wrong)
+		l.publicAssessment(&visible)
 	}
-	i := &apitypes.Incident{Cluster: parent, From: from, To: l.Now(), Verdict: wrong.Verdict}
+	i := &apitypes.Incident{Cluster: parent, From: from, To: l.Now(), Verdict: visible.Verdict}
 	f := &incident.Facts{
 		From: from, To: i.To, Snapshot: s, Sessions: l.knownSessions(ctx),
 		Members: l.memberEvents(from, i.To), Attendance: l.attendance(ctx, from),
 	}
-	l.collectProblems(f, i, whole)
-	rights := l.survey(ctx)
+	l.collectFindings(f, i, full)
+	acls := l.checkACLs(ctx)
 	for n, p := range f.Problems {
-		f.Problems[n].Anomaly = l.publicFinding(rights, p.Anomaly)
+		f.Problems[n].Anomaly = l.publicFinding(acls, p.Anomaly)
 	}
 	if s.Cluster.Withheld {
 		i.Untold = append(i.Untold, serverstate.Unread(s.Cluster)+".")
@@ -62,11 +65,11 @@ func (l *Monitor) Incident(ctx context.Context, parent string, from time.Time) (
 	return i, nil
 }
 
-// maxStrangers bounds the changes by clients other than HBase's servers ("strangers") that an incident lists.
-const maxStrangers = 500
+// maxForeignChanges bounds how many changes an incident lists that were made by clients other than HBase's servers.
+const maxForeignChanges = 500
 
-// collectProblems adds the assessment to f, and notes in i what that lacks.
-func (l *Monitor) collectProblems(f *incident.Facts, i *apitypes.Incident, found *assessment) {
+// collectFindings adds the assessment's findings to f, and notes in i which ones may be missing.
+func (l *Monitor) collectFindings(f *incident.Facts, i *apitypes.Incident, found *assessment) {
 	for _, a := range found.Rows {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: a})
 	}
@@ -89,24 +92,24 @@ func (l *Monitor) collectProblems(f *incident.Facts, i *apitypes.Incident, found
 	}
 }
 
-const onlyCalls = "Outages that only calls to HBase show, such as offline regions"
+const probeOnlyOutages = "Outages that only calls to HBase show, such as offline regions"
 
-// collectRecorded adds what the history has of the doctor's work, and says what that lacks.
+// collectRecorded adds the findings and verdicts from the finding log. It returns notes on what may be missing.
 func (l *Monitor) collectRecorded(f *incident.Facts, found *assessment) (lacks []string) {
 	records := l.records(f.From)
 	r, own := records[found.Cluster], records[""]
-	f.Problems, f.MemberProblems, f.MemberPast = append(f.Problems, found.over(r)...), own.Found, own.Ended
+	f.Problems, f.MemberProblems, f.MemberPast = append(f.Problems, found.endedFindings(r)...), own.Found, own.Ended
 	f.Verdicts, f.Readiness = r.Verdicts, r.Masters
 	switch {
 	case r.Watched(f.From, f.To):
 		return nil
 	case len(records) == 0 && l.Latest().IsPast():
-		return []string{onlyCalls + ": the files do not record them."}
+		return []string{probeOnlyOutages + ": the files do not record them."}
 	}
-	return []string{onlyCalls + ", while this server did not watch. Another member may know."}
+	return []string{probeOnlyOutages + ", while this server did not watch. Another member may know."}
 }
 
-// collectRemembered is collectRecorded for a Monitor without a history.
+// collectRemembered is like collectRecorded for a live Monitor, which takes them from memory.
 func (l *Monitor) collectRemembered(f *incident.Facts, found *assessment) (lacks []string) {
 	for _, e := range found.Ended {
 		f.Problems = append(f.Problems, incident.Problem{Anomaly: e.Anomaly, Over: e.Over})
@@ -114,20 +117,21 @@ func (l *Monitor) collectRemembered(f *incident.Facts, found *assessment) (lacks
 	if m := l.Members(); m != nil {
 		f.MemberProblems = m.Problems
 	}
-	f.Verdicts, f.Readiness = found.course.periods(), l.readiness(found.Cluster)
-	return l.forgotten(f.From, f.To, found)
+	f.Verdicts, f.Readiness = found.timeline.periods(), l.readiness(found.Cluster)
+	return l.describeForgotten(f.From, f.To, found)
 }
 
-// forgotten says which problems between two times this Monitor may not know.
-func (l *Monitor) forgotten(from, to time.Time, found *assessment) (all []string) {
+// describeForgotten returns notes on the findings between two times that this Monitor may not know.
+func (l *Monitor) describeForgotten(from, to time.Time, found *assessment) (all []string) {
 	first := func(until time.Time) string {
 		return "the first " + textfmt.Duration(min(until.Sub(from), to.Sub(from)))
 	}
 	switch dayAgo := l.Now().Add(-maxEndedAge - time.Minute); {
 	case l.began.After(later(from, dayAgo)):
-		all = append(all, onlyCalls+", in "+first(l.began)+": this process started later. Another member may know.")
+		all = append(all, probeOnlyOutages+", in "+first(l.began)+
+			": this process started later. Another member may know.")
 	case dayAgo.After(from):
-		all = append(all, onlyCalls+", in "+first(dayAgo)+": they are kept for a day.")
+		all = append(all, probeOnlyOutages+", in "+first(dayAgo)+": they are kept for a day.")
 	}
 	if cut := found.EndedCut; !cut.IsZero() && !cut.Before(from) {
 		all = append(all, fmt.Sprintf("Some problems of %s: only the latest %d are kept.", first(cut), MaxEnded))
@@ -135,7 +139,7 @@ func (l *Monitor) forgotten(from, to time.Time, found *assessment) (all []string
 	return all
 }
 
-// collectEvents adds the events and their authors to f, and notes in i what they lack.
+// collectEvents adds the events and their authors to f, and notes in i what is missing.
 func (l *Monitor) collectEvents(ctx context.Context, f *incident.Facts, i *apitypes.Incident) error {
 	events := l.model.Events(0, maxDifferences).Events
 	if _, full := l.model.EventLimit(); full && len(events) > 0 && events[0].Time.After(f.From) {
@@ -160,40 +164,42 @@ func (l *Monitor) collectEvents(ctx context.Context, f *incident.Facts, i *apity
 	return nil
 }
 
-func (l *Monitor) collectChanges(ctx context.Context, f *incident.Facts, i *apitypes.Incident, h sourceapi.Historian) error {
+func (l *Monitor) collectChanges(
+	ctx context.Context, f *incident.Facts, i *apitypes.Incident, h sourceapi.Historian,
+) error {
 	listed, servers := map[int64]bool{}, sessionsOf(f.Snapshot)
 	for _, e := range f.Events {
 		listed[e.Zxid] = true
 	}
-	var strangers []*apitypes.Change
-	rights := l.survey(ctx)
+	var foreign []*apitypes.Change
+	acls := l.checkACLs(ctx)
 	f.Authors = map[int64]string{}
 	cluster := sourceapi.Changed{Path: i.Cluster, Below: true, Since: f.From}
 	selects := func(_ string, c *sourceapi.Change) bool {
 		if c.Owned != nil {
 			servers[c.Session] = true
 		}
-		return listed[c.Zxid] || c.Owned == nil && c.Session != 0 && len(strangers) <= maxStrangers
+		return listed[c.Zxid] || c.Owned == nil && c.Session != 0 && len(foreign) <= maxForeignChanges
 	}
 	known, err := someChanges(ctx, h, cluster, nil, selects, func(c sourceapi.Change) {
 		switch change, err := l.change(&c); {
 		case err != nil: // there is nothing to show
 		case listed[c.Zxid]:
 			f.Authors[c.Zxid] = change.By()
-		case rights.showsChange(&c):
-			strangers = append(strangers, change)
+		case acls.showsChange(&c):
+			foreign = append(foreign, change)
 		}
 	})
 	if known.After(f.From) {
 		i.Known = later(i.Known, known)
 	}
-	strangers = slices.DeleteFunc(strangers, func(c *apitypes.Change) bool { return servers[c.Session] })
-	if len(strangers) > maxStrangers {
+	foreign = slices.DeleteFunc(foreign, func(c *apitypes.Change) bool { return servers[c.Session] })
+	if len(foreign) > maxForeignChanges {
 		i.Untold = append(i.Untold, fmt.Sprintf(
 			"More than %d changes by clients other than HBase: `hquorum history %s -R` lists all.",
-			maxStrangers, i.Cluster))
+			maxForeignChanges, i.Cluster))
 	}
-	for _, c := range strangers[:min(len(strangers), maxStrangers)] {
+	for _, c := range foreign[:min(len(foreign), maxForeignChanges)] {
 		f.Strangers = append(f.Strangers, incident.Change{
 			Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Path: c.Path, By: c.By(), Meaning: c.Meaning(),
 		})
@@ -236,7 +242,7 @@ func (l *Monitor) knownSessions(ctx context.Context) []*hbasemodel.Session {
 	return all
 }
 
-// readiness returns what the cluster's masters last told this process about their initialization, by epoch.
+// readiness returns what the cluster's masters last reported to this process about their initialization, by epoch.
 func (l *Monitor) readiness(parent string) map[int64]*hbasemodel.Readiness {
 	terms, err := l.Latest().model.Terms(parent)
 	if err != nil { // the cluster has been removed since
@@ -251,21 +257,21 @@ func (l *Monitor) readiness(parent string) map[int64]*hbasemodel.Readiness {
 
 // loads returns how busy each member was during an incident. A server that runs alone has the empty name.
 func (l *Monitor) loads(ctx context.Context, i *apitypes.Incident) (map[string][]sourceapi.Load, error) {
-	teller, tells := l.o.Quorum.(sourceapi.Loads)
-	if !tells {
+	source, ok := l.o.Quorum.(sourceapi.Loads)
+	if !ok {
 		return map[string][]sourceapi.Load{}, nil
 	}
 	since := i.From.Add(-time.Minute)
-	// A minute is recorded only when it is over, and may then have trouble from after the incident.
+	// A minute is recorded only when it is over, and may then include a disruption from after the incident.
 	unfinished := func(l sourceapi.Load) bool {
 		return !l.At.Before(i.To) || l.Away == 0 && l.At.Add(time.Minute).After(i.To)
 	}
-	census := l.Latest().o.PeerStatus
-	if census == nil || len(census.Membership().Members) < 2 {
-		own, err := teller.Loads(since)
+	peers := l.Latest().o.PeerStatus
+	if peers == nil || len(peers.Membership().Members) < 2 {
+		own, err := source.Loads(since)
 		return map[string][]sourceapi.Load{"": slices.DeleteFunc(own, unfinished)}, err
 	}
-	all, missing := census.Loads(ctx, since)
+	all, missing := peers.Loads(ctx, since)
 	for name, loads := range all {
 		all[name] = slices.DeleteFunc(loads, unfinished)
 	}
@@ -275,7 +281,8 @@ func (l *Monitor) loads(ctx context.Context, i *apitypes.Incident) (map[string][
 	return all, nil
 }
 
-// attendance returns when the quorum's servers served no client. The files of one server tell only of that server.
+// attendance returns the periods in which each server of the quorum served no client. A server's files cover only that
+// server.
 func (l *Monitor) attendance(ctx context.Context, since time.Time) (a incident.Attendance) {
 	type quorum interface {
 		Attendance(ctx context.Context, since time.Time) incident.Attendance
@@ -305,8 +312,8 @@ func (l *Monitor) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
 		return nil
 	}
 	outages, err := history.Outages(f.From)
-	census := l.Latest().o.PeerStatus
-	alone := census == nil || len(census.Membership().Members) < 2
+	peers := l.Latest().o.PeerStatus
+	alone := peers == nil || len(peers.Membership().Members) < 2
 	var missing time.Duration
 	for _, o := range outages {
 		if o.Until.IsZero() || o.Until.After(f.To) {
@@ -317,7 +324,8 @@ func (l *Monitor) collectGaps(f *incident.Facts, i *apitypes.Incident) error {
 		}
 	}
 	if missing > 0 {
-		i.Untold = append(i.Untold, "What changed during "+textfmt.Duration(missing)+" that this server's history lacks.")
+		i.Untold = append(i.Untold, "What changed during "+textfmt.Duration(missing)+
+			" that this server's history lacks.")
 	}
 	return err
 }

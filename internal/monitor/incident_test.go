@@ -18,7 +18,7 @@ import (
 
 // An incident lists departures with their last heartbeats, the final states of tables, the doctor's findings and when
 // they were resolved, and what the quorum does not know.
-func TestIncident(t *testing.T) {
+func TestIncidentListsDeparturesTablesFindingsAndUnknowns(t *testing.T) {
 	watched(t, cluster, func(t *testing.T, l *Monitor, f *sourcetest.Quorum) {
 		pass(2 * time.Hour)
 		from := time.Now()
@@ -39,16 +39,16 @@ func TestIncident(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var told []string
+		var rows []string
 		for _, h := range i.Rows {
-			if told = append(told, h.String()); h.Kind == hbasemodel.RegionServerOffline && !h.Heard.Equal(heard) {
+			if rows = append(rows, h.String()); h.Kind == hbasemodel.RegionServerOffline && !h.Heard.Equal(heard) {
 				t.Errorf("heard last at %v, not %v", h.Heard, heard)
 			}
 			if strings.Contains(h.Subject, "M2") && !h.Over.After(h.Time) {
 				t.Errorf("%s at %v is over since %v", h.Subject, h.Time, h.Over)
 			}
 		}
-		text := strings.Join(told, "\n")
+		text := strings.Join(rows, "\n")
 		for _, want := range []string{"Table created: orders", "Region server left: 10.0.0.1:16020, session expired",
 			"Doctor: critical: M2 no-master", "Master became active"} {
 			if strings.Count(text, want) != 1 {
@@ -73,7 +73,7 @@ func TestIncident(t *testing.T) {
 	})
 }
 
-func TestIncidentBeforeTheLookoutStarted(t *testing.T) {
+func TestIncidentBeforeTheMonitorStarted(t *testing.T) {
 	watched(t, cluster, func(t *testing.T, l *Monitor, _ *sourcetest.Quorum) {
 		pass(time.Minute)
 		i, err := l.Incident(t.Context(), "/hbase", time.Now().Add(-time.Hour))

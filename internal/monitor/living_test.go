@@ -9,13 +9,16 @@ import (
 )
 
 // The live servers and the departures give the number of region servers at any time.
-func TestLiving(t *testing.T) {
+func TestLivingCountsRegionServersOverTime(t *testing.T) {
 	at := func(hour int) time.Time { return time.Date(2026, 3, 1, hour, 0, 0, 0, time.UTC) }
 	s := &hbasemodel.Snapshot{
-		RegionServers: &hbasemodel.View[hbasemodel.RegionServer]{Rows: []*hbasemodel.RegionServer{{Since: at(1)}, {Since: at(5)}}},
+		RegionServers: &hbasemodel.View[hbasemodel.RegionServer]{
+			Rows: []*hbasemodel.RegionServer{{Since: at(1)}, {Since: at(5)}},
+		},
 		Departures: &hbasemodel.View[hbasemodel.Leaver]{Rows: []*hbasemodel.Leaver{
 			{Role: hbasemodel.RoleRegionServer, Departure: hbasemodel.Departure{Since: at(1), Left: at(4)}},
-			{Role: hbasemodel.RoleRegionServer, Departure: hbasemodel.Departure{Since: at(1), Left: at(2)}}, // before all that is shown
+			// before all that is shown
+			{Role: hbasemodel.RoleRegionServer, Departure: hbasemodel.Departure{Since: at(1), Left: at(2)}},
 			{Role: hbasemodel.RoleMaster, Departure: hbasemodel.Departure{Since: at(1), Left: at(4)}},
 		}},
 	}

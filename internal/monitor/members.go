@@ -19,7 +19,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
-// PeerStatus knows the members of a quorum, and asks each for what it alone knows about its clients.
+// This file covers the quorum's own members: it collects their status through PeerStatus, and evaluates the doctor's
+// rules about the quorum itself.
+
+// PeerStatus tracks the members of a quorum, and asks each one for the data about its clients that only it has.
 type PeerStatus interface {
 	// Membership returns the state of the servers. It does not wait, and works without a majority.
 	Membership() *membership.Membership
@@ -62,16 +65,16 @@ func (l *Monitor) namedSessions(ctx context.Context) ([]*hbasemodel.Session, err
 	return all, err
 }
 
-// Members returns the quorum's members and their problems. It returns nil for a ZooKeeper, and for a moment of the
-// past.
+// Members returns the quorum's members and the findings about them. It returns nil for a ZooKeeper, and for a moment of
+// the past.
 func (l *Monitor) Members() *apitypes.Members {
 	if l.o.PeerStatus == nil {
 		return nil
 	}
 	m := l.o.PeerStatus.Membership()
 	all := &apitypes.Members{Membership: *m, Summary: m.String(), Problems: []doctor.Anomaly{}}
-	found, _ := supervisor.Call(l.parts.Load().Part("members"), examineTimeout, func() *doctor.Report {
-		return l.whole.examineMembers(m)
+	found, _ := supervisor.Call(l.parts.Load().Part("members"), evaluateTimeout, func() *doctor.Report {
+		return l.base.evaluateMembers(m)
 	})
 	if found == nil {
 		all.Summary += " (not examined: the doctor has failed)"
@@ -101,39 +104,40 @@ func (l *Monitor) ForgottenMembers(m *apitypes.Members) (names []string) {
 	return slices.Sorted(maps.Keys(down))
 }
 
-// Members never start at the same moment. So a problem that a new process finds within firstPoll, and that ends within
-// maxStart, does not enter the list of resolved ones.
+// Members never start at the same moment. So a finding that begins within firstPoll of the start of this process, and
+// ends within maxStart, is not listed as resolved.
 const firstPoll, maxStart = 5 * time.Second, time.Minute
 
-func (l *Monitor) examineMembers(m *membership.Membership) *doctor.Report {
-	l.own.mu.Lock()
-	defer l.own.mu.Unlock()
-	if l.own.examiner == nil {
-		l.own.examiner = doctor.NewEvaluator(*l.o.Thresholds)
+func (l *Monitor) evaluateMembers(m *membership.Membership) *doctor.Report {
+	l.quorumEval.mu.Lock()
+	defer l.quorumEval.mu.Unlock()
+	if l.quorumEval.evaluator == nil {
+		l.quorumEval.evaluator = doctor.NewEvaluator(*l.o.Thresholds)
 	}
 	c := &doctor.Input{Now: l.Now(), Members: m, Silence: l.o.Silence}
-	if l.o.Quorum != nil && !l.checkup.finds("Z3") { // which reports all refused logins
+	if l.o.Quorum != nil && !l.evaluations.hasFinding("Z3") { // which reports all refused logins
 		c.Traffic, _ = l.allTraffic(context.Background()) // a member has that in memory
 	}
-	report := l.own.examiner.Evaluate(c)
-	l.own.announced = l.announce(l.own.announced, report.Anomalies, c.Now)
+	report := l.quorumEval.evaluator.Evaluate(c)
+	l.quorumEval.logged = l.logChanges(l.quorumEval.logged, report.Anomalies, c.Now)
 	l.record(incident.Evaluation{At: c.Now}, report)
 	for _, a := range report.Cleared {
 		if starting := c.Now.Sub(l.began) < maxStart && a.Since.Sub(l.began) < firstPoll; !starting {
-			l.checkup.rememberOwn(doctor.Ended{Anomaly: a, Over: c.Now})
+			l.evaluations.addQuorumEnded(doctor.Ended{Anomaly: a, Over: c.Now})
 		}
 	}
 	if len(report.Raised)+len(report.Cleared) > 0 {
-		l.changes.add()
+		l.changes.broadcast()
 	}
 	return report
 }
 
-// ownCheckup examines the quorum itself. Unlike the clusters' checkup, it never waits for the quorum.
-type ownCheckup struct {
-	mu        sync.Mutex
-	examiner  *doctor.Evaluator
-	announced []doctor.Anomaly // see Monitor.announce
+// quorumEvaluation holds the state of the doctor for the quorum itself. Unlike the evaluation of clusters, it never
+// waits for the quorum.
+type quorumEvaluation struct {
+	mu        sync.Mutex // held during an evaluation; guards the other fields
+	evaluator *doctor.Evaluator
+	logged    []doctor.Anomaly // see Monitor.logChanges
 }
 
 // MemberEntries returns the events of the quorum itself between two times, the oldest first.
@@ -146,11 +150,11 @@ func (l *Monitor) MemberEntries(from, to time.Time) (entries []apitypes.Entry) {
 }
 
 func (l *Monitor) memberEvents(from, to time.Time) (events []membership.MemberEvent) {
-	census := l.Latest().o.PeerStatus
-	if census == nil {
+	peers := l.Latest().o.PeerStatus
+	if peers == nil {
 		return nil
 	}
-	for _, e := range census.Events() {
+	for _, e := range peers.Events() {
 		if !e.Time.Before(from) && !e.Time.After(to) {
 			events = append(events, e)
 		}

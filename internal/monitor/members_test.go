@@ -58,7 +58,7 @@ func TestSessionsNameTheirMember(t *testing.T) {
 	q := quiet()
 	q.Meet(hbasemodel.Session{ID: 1, Shim: zk2ID})
 	var f facts
-	f.ask(t.Context(), New(Options{Quorum: q, PeerStatus: twoMembers{}}))
+	f.poll(t.Context(), New(Options{Quorum: q, PeerStatus: twoMembers{}}))
 	if got := f.sessions.value[0]; got.Member != "zk2" || got.Shim != zk2ID {
 		t.Errorf("the doctor got member %q with ID %q, want zk2 with %s", got.Member, got.Shim, zk2ID)
 	}
@@ -79,7 +79,7 @@ func TestDoctorAsksOnlyAboutSilentSessions(t *testing.T) {
 	q.Meet(hbasemodel.Session{ID: 1, Shim: zk2ID})
 	q.Meet(hbasemodel.Session{ID: 2, Shim: zk2ID, SilentSince: time.Unix(1, 0)})
 	var f facts
-	f.ask(t.Context(), New(Options{Quorum: q, PeerStatus: keeper{}}))
+	f.poll(t.Context(), New(Options{Quorum: q, PeerStatus: keeper{}}))
 	if got := f.sessions.value; got[0].Told() || !got[1].Told() {
 		t.Errorf("the doctor got %+v and %+v; want the keeper's answer only for the second", got[0], got[1])
 	}
@@ -98,31 +98,31 @@ func (f *loadFile) Loads(time.Time) ([]sourceapi.Load, error) {
 
 // The PeerStatus returns this member's loads, too, so the Monitor reads them itself only if there is none.
 func TestOwnLoadsAreReadOnce(t *testing.T) {
-	for want, census := range []PeerStatus{twoMembers{}, nil} {
+	for want, peers := range []PeerStatus{twoMembers{}, nil} {
 		file := &loadFile{}
-		_, err := New(Options{Quorum: file, PeerStatus: census}).loads(t.Context(), &apitypes.Incident{})
+		_, err := New(Options{Quorum: file, PeerStatus: peers}).loads(t.Context(), &apitypes.Incident{})
 		if err != nil || file.reads != want {
-			t.Errorf("with the census %v: got %d reads and %v, want %d", census, file.reads, err, want)
+			t.Errorf("with the census %v: got %d reads and %v, want %d", peers, file.reads, err, want)
 		}
 	}
 }
 
-// changingCensus is a PeerStatus whose second member can be switched off.
-type changingCensus struct {
+// changingPeers is a PeerStatus whose second member can be switched off.
+type changingPeers struct {
 	keeper
 	down *atomic.Bool
 }
 
-func (c changingCensus) Membership() *membership.Membership {
+func (c changingPeers) Membership() *membership.Membership {
 	return &membership.Membership{Members: []membership.Member{
 		{Name: "zk1", Up: true}, {Name: "zk2", Up: !c.down.Load()}, {Name: "zk3", Up: true},
 	}}
 }
 
 func TestResolvedProblemsIncludeTheQuorums(t *testing.T) {
-	q, census, now := quiet(), changingCensus{down: new(atomic.Bool)}, time.Now()
+	q, peers, now := quiet(), changingPeers{down: new(atomic.Bool)}, time.Now()
 	q.Cluster(3, 0)
-	l := New(Options{Quorum: q, PeerStatus: census, Now: func() time.Time { return now }})
+	l := New(Options{Quorum: q, PeerStatus: peers, Now: func() time.Time { return now }})
 	q.Tell(l.model)
 	for _, step := range []struct {
 		down  bool
@@ -132,7 +132,7 @@ func TestResolvedProblemsIncludeTheQuorums(t *testing.T) {
 		{true, 10 * time.Second, 0}, {false, 10 * time.Second, 0}, // it has only started later
 		{true, 10 * time.Second, 0}, {false, 10 * time.Second, 1}, {false, 25 * time.Hour, 0},
 	} {
-		census.down.Store(step.down)
+		peers.down.Store(step.down)
 		l.Members()
 		now = now.Add(step.lasts)
 		l.Members()

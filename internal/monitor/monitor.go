@@ -20,95 +20,102 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 )
 
-// Options of a Monitor. Quorum is required.
+// Options configure a Monitor. Quorum is required.
 type Options struct {
 	Quorum hbasemodel.Quorum
-	// PeerStatus, if set, completes what the Quorum knows only of one server.
+	// PeerStatus, if set, adds what the other members know. The Quorum itself knows the clients of only one server.
 	PeerStatus PeerStatus
-	// OwnSession means that all who ask have the rights of the Quorum's session, as with Monitor.Unrestricted.
+	// OwnSession gives every caller the rights of the Quorum's session, as Monitor.Unrestricted does.
 	OwnSession bool
-	// Parents are the clusters' parents; without any they are found.
+	// Parents are the clusters' parent znodes. If it is empty, the clusters are discovered.
 	Parents []string
-	// Events is how many events are held, 4096 if it is 0.
+	// Events is how many events are kept. The default is 4096.
 	Events int
-	// KeepDepartures and Instance are those of hbasemodel.Options.
+	// KeepDepartures and Instance are passed on to hbasemodel.Options.
 	KeepDepartures time.Duration
 	Instance       string
-	// Thresholds say when something is an anomaly, doctor.DefaultThresholds if nil.
+	// Thresholds are the limits of the doctor's rules. The default is doctor.DefaultThresholds.
 	Thresholds *doctor.Thresholds
-	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past takes that of Present.
+	// Silence lists the findings that do not count: see doctor.CheckSilence. A view of the past uses Present's list.
 	Silence []string
-	// Restore is that of doctor.Input.
+	// Restore is passed on to doctor.Input.
 	Restore func(zxid int64) string
 	// Checks, if set, calls HBase's servers for the doctor until ctx ends. See WantVerdict.
 	Checks func(ctx context.Context, l *Monitor)
 	Log    zerolog.Logger
 	// Now is the clock, time.Now if nil.
 	Now func() time.Time
-	// Past is set if the Quorum shows a moment of the past. It is the clock, then.
+	// Past is set if the Quorum shows a moment of the past. It then replaces Now as the clock.
 	Past Past
-	// Present sees the same quorum as it is, if anybody does. Data that are secret by now are in the past,
-	// too.
+	// Present, if set, monitors the current state of the same quorum. Data that is protected now is then hidden in the
+	// past, too.
 	Present *Monitor
 }
 
-// Monitor keeps watch over a quorum. Make it with New.
+// Monitor follows a quorum, and evaluates the health of its HBase clusters. Create it with New.
 type Monitor struct {
-	*watch
-	// These differ between the views of a Monitor. visitor is set for the Public one.
+	*shared
+	// These differ between the views of a Monitor, and never change once a view is in use. visitor is set in the
+	// Public view.
 	o       Options
 	model   *hbasemodel.Model
 	visitor bool
 }
 
-// watch is what the views of a Monitor share.
-type watch struct {
-	whole *Monitor // the one that New has made
+// shared is the state that a Monitor shares with its views (see Public and Unrestricted).
+type shared struct {
+	// base is the Monitor that New returned, and began is when it did. The model of base hides nothing.
+	base  *Monitor
 	began time.Time
-	// book may be nil. lastDay reads from it, once, the day before a moment of the past.
-	book    *incident.FindingLog
-	lastDay func() map[string]incident.LogRecord
+	// findingLog is nil without a history. In a view of the past, lastDay reads the preceding day from it, once.
+	findingLog *incident.FindingLog
+	lastDay    func() map[string]incident.LogRecord
+	// parts is never nil. Run replaces it with the supervisor of its context, except in a view of the past.
+	parts       atomic.Pointer[supervisor.Supervisor]
+	slowdown    atomic.Int32 // see slowdownFor; 0 until it is first computed
+	changes     changes
+	evaluations *evaluations
+	quorumEval  quorumEvaluation
 
-	parts   atomic.Pointer[supervisor.Supervisor]
-	effort  atomic.Int32 // see effortOf
-	changes changes
-	checkup *checkup
-	own     ownCheckup
-	live    atomic.Bool   // the model shows the quorum as it is
-	dirty   chan struct{} // something changed since it was read last; holds one
-	woken   chan struct{} // the quorum is there, ask it; holds one
+	// live is true while the model is a complete, current copy of the tree. Only the code that follows the quorum
+	// writes it.
+	live      atomic.Bool
+	dirty     chan struct{} // wakes evaluateLoop after the model has changed; has a buffer of one
+	connected chan struct{} // wakes pollLoop after the tree has been loaded; has a buffer of one
 
-	atlas    atomic.Pointer[regions.Pool]
-	wanted   chan struct{} // closed by WantVerdict
-	wantOnce sync.Once
+	locators      atomic.Pointer[regions.Pool]
+	verdictWanted chan struct{} // closed by WantVerdict, through wantOnce
+	wantOnce      sync.Once
 
-	ancestors ancestors
-	quoted    quoted
-	wordings  sync.Map // *wording by parent
+	// These serve the Public view. Each has its own lock.
+	ancestors  ancestors
+	quoted     quotedZnodes
+	redactions sync.Map // *redaction by parent
 
+	// mu guards state and cause. After New, only enter writes them.
 	mu    sync.Mutex
 	state hbasemodel.State
-	cause error // why the quorum is away, nil if it is not
+	cause error // why the quorum is unreachable, or nil
 }
 
 // The phases.
 const (
-	// Starting: nothing has been seen yet.
+	// Starting means that the tree has not been read yet.
 	Starting hbasemodel.Phase = "starting"
-	// Watching: what is shown is what is.
+	// Watching means that the Monitor is up to date.
 	Watching hbasemodel.Phase = "watching"
-	// Gone: the quorum is away; what is shown is what was seen last.
+	// Gone means that the quorum is unreachable, and that the Monitor shows the last known state.
 	Gone hbasemodel.Phase = "gone"
 )
 
 const (
-	// pace is the time between two looks at what changed, period that between two
-	// looks where nothing changes but the time.
-	pace   = 250 * time.Millisecond
-	period = time.Second
+	// minInterval is the shortest pause between two evaluations. tickInterval is how often the rules are evaluated, and
+	// the quorum is polled, when nothing changes.
+	minInterval  = 250 * time.Millisecond
+	tickInterval = time.Second
 )
 
-// New makes a Monitor that has seen nothing yet.
+// New returns a Monitor in the phase Starting.
 func New(o Options) *Monitor {
 	switch {
 	case o.Past != nil:
@@ -124,32 +131,32 @@ func New(o Options) *Monitor {
 		Parents: o.Parents, Events: o.Events, KeepDepartures: o.KeepDepartures, Now: o.Now, Endings: true,
 		Instance: o.Instance, RequiresLogin: requiresLogin(o.Quorum) || o.Present != nil && o.Present.requiresLogin(),
 	}
-	census := o.PeerStatus
+	peers := o.PeerStatus
 	if o.Present != nil {
-		census, o.Silence = o.Present.o.PeerStatus, o.Present.o.Silence
+		peers, o.Silence = o.Present.o.PeerStatus, o.Present.o.Silence
 	}
-	if census != nil {
-		model.MemberName = census.MemberName
+	if peers != nil {
+		model.MemberName = peers.MemberName
 	}
 	if quorum, knows := o.Quorum.(sourceapi.Attributor); knows {
 		model.Author = quorum.Author
 	}
 	l := &Monitor{o: o, model: hbasemodel.New(model)}
-	l.watch = &watch{
-		whole: l, began: o.Now(), wanted: make(chan struct{}),
-		checkup: newCheckup(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1),
-		woken: make(chan struct{}, 1),
-		state: hbasemodel.State{Phase: Starting, Since: o.Now()},
+	l.shared = &shared{
+		base: l, began: o.Now(), verdictWanted: make(chan struct{}),
+		evaluations: newEvaluations(), changes: changes{next: make(chan struct{})}, dirty: make(chan struct{}, 1),
+		connected: make(chan struct{}, 1),
+		state:     hbasemodel.State{Phase: Starting, Since: o.Now()},
 	}
-	l.book = logbookOf(o)
+	l.findingLog = findingLogOf(o)
 	l.lastDay = sync.OnceValue(func() map[string]incident.LogRecord {
-		return l.book.Read(l.Now().Add(-maxEndedAge), l.Now())
+		return l.findingLog.Read(l.Now().Add(-maxEndedAge), l.Now())
 	})
 	l.parts.Store(supervisor.New(o.Log))
 	return l
 }
 
-// Run follows the quorum until ctx ends; its error is ctx's. It runs once at a time.
+// Run follows the quorum until ctx ends, and returns ctx's error. Only one call may be running at a time.
 func (l *Monitor) Run(ctx context.Context) error {
 	parts := supervisor.Of(ctx, l.o.Log)
 	if l.IsPast() { // the same files would cause the same panic again
@@ -166,10 +173,10 @@ func (l *Monitor) Run(ctx context.Context) error {
 		prober := parts.Part("prober") // before the doctor asks whether there is one
 		group.Go(ctx, func() { prober.Run(ctx, l.checkIfWanted) })
 	}
-	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.examineOften) })
-	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.askOften) })
-	if l.book != nil {
-		group.Go(ctx, func() { parts.Part("history").Run(ctx, l.book.Run) })
+	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.evaluateLoop) })
+	group.Go(ctx, func() { parts.Part("doctor").Run(ctx, l.pollLoop) })
+	if l.findingLog != nil {
+		group.Go(ctx, func() { parts.Part("history").Run(ctx, l.findingLog.Run) })
 	}
 	parts.Part("model").Run(ctx, l.follow)
 	group.Wait()
@@ -181,8 +188,8 @@ func (l *Monitor) follow(ctx context.Context) {
 	hbasemodel.Follow(ctx, l.o.Quorum, l.sink(ctx), func(why error, began bool) {
 		l.live.Store(false)
 		l.enter(Gone, why.Error(), why)
-		if l.book != nil {
-			l.book.Interrupt(l.Now())
+		if l.findingLog != nil {
+			l.findingLog.Interrupt(l.Now())
 		}
 		if began {
 			l.o.Log.Warn().Err(why).Msg("the quorum is away")
@@ -190,28 +197,28 @@ func (l *Monitor) follow(ctx context.Context) {
 	})
 }
 
-// examineOften examines the clusters when something changed, and as time goes by.
-func (l *Monitor) examineOften(ctx context.Context) {
-	tick := time.NewTicker(period)
+// evaluateLoop evaluates the clusters after each change, and every tickInterval.
+func (l *Monitor) evaluateLoop(ctx context.Context) {
+	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-l.dirty:
-			l.changes.add()
+			l.changes.broadcast()
 		case <-tick.C:
-			l.Members() // so that their problems are dated even if nobody asks
+			l.Members() // so that their findings get a start time even if nobody asks
 		case <-ctx.Done():
 			return
 		}
-		l.examine(ctx)
-		l.effort.Store(int32(effortOf(l.model.Clusters())))
-		if timeouts.Sleep(ctx, l.rest()) != nil {
+		l.evaluate(ctx)
+		l.slowdown.Store(int32(slowdownFor(l.model.Clusters())))
+		if timeouts.Sleep(ctx, l.evaluationPause()) != nil {
 			return
 		}
 	}
 }
 
-// sink hands the tree on to the model, and notices that it changes.
+// sink passes changes of the tree on to the model, and wakes the evaluation loop.
 type sink struct {
 	*hbasemodel.Model
 	l *Monitor
@@ -241,20 +248,20 @@ func (s sink) Ready(zxid int64, at time.Time) {
 	s.Model.Ready(zxid, at)
 	if !s.l.live.Swap(true) {
 		s.l.enter(Watching, "", nil)
-		notify(s.l.woken)
-		time.AfterFunc(firstAnswers, s.l.checkup.proceed)
+		notify(s.l.connected)
+		time.AfterFunc(firstPollWait, s.l.evaluations.markFactsReady)
 		s.l.changed()
 	}
 }
 
-// changed says that the model shows something else, unless it is being told anew.
+// changed wakes the evaluation loop, unless the model is being reloaded.
 func (l *Monitor) changed() {
 	if l.live.Load() {
 		notify(l.dirty)
 	}
 }
 
-// notify wakes who reads a channel that holds one element, now or the next time.
+// notify signals a channel with a buffer of one, without blocking.
 func notify(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -262,8 +269,8 @@ func notify(c chan<- struct{}) {
 	}
 }
 
-// enter begins a phase, or goes on with it: why the quorum is away may read differently each
-// time.
+// enter starts a phase. If the Monitor is already in it, only the reason is updated: the error of an unreachable quorum
+// can differ between attempts.
 func (l *Monitor) enter(p hbasemodel.Phase, problem string, cause error) {
 	l.mu.Lock()
 	was := l.state
@@ -274,11 +281,11 @@ func (l *Monitor) enter(p hbasemodel.Phase, problem string, cause error) {
 	is := l.state
 	l.mu.Unlock()
 	if was != is {
-		l.changes.add()
+		l.changes.broadcast()
 	}
 }
 
-// State says how the Monitor stands with its quorum.
+// State returns the state of the Monitor's connection to its quorum.
 func (l *Monitor) State() hbasemodel.State {
 	state := l.ownState()
 	state.Hidden = l.hiddenNote()
@@ -288,21 +295,21 @@ func (l *Monitor) State() hbasemodel.State {
 func (l *Monitor) ownState() hbasemodel.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	state, failed := l.state, l.failed()
-	state.Problem, state.Stale = cmp.Or(state.Problem, failed, l.slowed()), failed != ""
+	state, failed := l.state, l.failedParts()
+	state.Problem, state.Stale = cmp.Or(state.Problem, failed, l.slowdownNote()), failed != ""
 	return state
 }
 
-// Model gives the clusters' views and events.
+// Model returns the model that holds the clusters' views and events.
 func (l *Monitor) Model() *hbasemodel.Model { return l.model }
 
-// Now is the time at the quorum: the present, or the moment of the past that is shown.
+// Now returns the current time or, in a view of the past, the moment that is shown.
 func (l *Monitor) Now() time.Time { return l.o.Now() }
 
-// IsPast says that a moment of the past is shown, at which Now stands still.
+// IsPast reports whether l shows a moment of the past. Now then stays at that moment.
 func (l *Monitor) IsPast() bool { return l.o.Past != nil }
 
-// Latest is who sees the same quorum as it is, or as it was last.
+// Latest returns the Monitor with the most recent state of the same quorum: Options.Present, or else l itself.
 func (l *Monitor) Latest() *Monitor {
 	if l.o.Present != nil {
 		return l.o.Present
@@ -310,7 +317,7 @@ func (l *Monitor) Latest() *Monitor {
 	return l
 }
 
-// Quorum returns what is watched, or nil for a Public view.
+// Quorum returns the monitored quorum, or nil for a Public view.
 func (l *Monitor) Quorum() hbasemodel.Quorum {
 	if l.visitor {
 		return nil
@@ -318,14 +325,14 @@ func (l *Monitor) Quorum() hbasemodel.Quorum {
 	return l.o.Quorum
 }
 
-// changes wakes those who wait for something to become visible.
+// changes wakes all goroutines that wait for a change in what a Monitor shows.
 type changes struct {
 	mu   sync.Mutex
 	next chan struct{} // closed by the next change
 }
 
-// add says that something became visible.
-func (c *changes) add() {
+// broadcast wakes all waiters.
+func (c *changes) broadcast() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(c.next)
@@ -338,19 +345,18 @@ func (c *changes) wait() <-chan struct{} {
 	return c.next
 }
 
-// Changes is a place in the changes of what a Monitor shows. It is for one
-// goroutine at a time and needs no closing.
+// Changes is a subscription to changes in what a Monitor shows. Only one goroutine may use it at a time. It need not be
+// closed.
 type Changes struct {
 	all  *changes
 	next <-chan struct{}
 }
 
-// Changes waits for what becomes visible from now on: views, anomalies, the phase.
+// Changes subscribes to all future changes of the views, the findings and the phase.
 func (l *Monitor) Changes() *Changes { return &Changes{&l.changes, l.changes.wait()} }
 
-// Next waits until something changed since Changes or the last Next. Many changes
-// are one: views and anomalies change at most about four times a second. The error
-// is ctx's.
+// Next waits until something has changed since the subscription, or since the last call. Changes are coalesced: views
+// and findings change at most about four times a second. The only error is ctx's.
 func (c *Changes) Next(ctx context.Context) error {
 	select {
 	case <-c.next:

@@ -18,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/apps"
 )
 
+// This file recognizes the programs other than HBase that use the quorum, such as Kafka and Solr, by their znodes.
+// Others searches the tree for them, and describeProgramZnode explains a single znode.
+
 const (
 	// maxSearched bounds how many znodes are searched.
 	maxSearched = 5000
@@ -31,7 +34,7 @@ func (l *Monitor) Others(ctx context.Context) (*apitypes.Others, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	r := &reader{survey: l.patientSurvey(ctx)}
+	r := &reader{aclCheck: l.checkACLsUntimed(ctx)}
 	found := &apitypes.Others{Rows: []*apitypes.Other{}}
 	clusters := map[string][]string{} // their names, by the znode above them
 	for _, c := range l.model.Clusters() {
@@ -71,12 +74,12 @@ func (l *Monitor) searchAt(r *reader, at string, found *apitypes.Others) []strin
 	}
 	own := []string{"zookeeper"}
 	for _, p := range knownPrograms {
-		if !p.is(at, names) {
+		if !p.isRoot(at, names) {
 			continue
 		}
 		r.hidden = false
 		o := &apitypes.Other{Program: p.name, Path: at, Office: p.leaderTitle, Members: []string{}}
-		p.look(r, o)
+		p.inspect(r, o)
 		o.Hidden = r.hidden
 		switch {
 		case o.Hidden:
@@ -88,7 +91,7 @@ func (l *Monitor) searchAt(r *reader, at string, found *apitypes.Others) []strin
 		if at != "/" {
 			return nil
 		}
-		own = slices.Concat(own, p.marks, p.root)
+		own = slices.Concat(own, p.markers, p.root)
 	}
 	if at != "/" {
 		return names
@@ -98,7 +101,7 @@ func (l *Monitor) searchAt(r *reader, at string, found *apitypes.Others) []strin
 
 // reader reads znodes until the first error. It treats a missing or hidden znode as empty.
 type reader struct {
-	*survey
+	*aclCheck
 	err error
 	// hidden is set when a znode exists but may not be read, or may not be shown to everyone.
 	hidden bool
@@ -108,7 +111,7 @@ func (r *reader) read(path string) (hbasemodel.Znode, []string) {
 	if r.err != nil {
 		return hbasemodel.Znode{}, nil
 	}
-	z, names, err := r.survey.read(path)
+	z, names, err := r.aclCheck.read(path)
 	switch {
 	case errors.Is(err, hbasemodel.ErrHidden):
 		r.hidden = true
@@ -147,44 +150,47 @@ type program struct {
 	name string
 	// leaderTitle is the program's term for its leading server. It is empty if the program has none.
 	leaderTitle string
-	// marks are children that the program's root znode always has.
-	marks []string
+	// markers are children that the program's root znode always has.
+	markers []string
 	// parent, if set, is the name of a znode whose children are all roots of this program, whatever they contain.
 	parent string
 	// root lists the other children of "/" that belong to the program if it runs without a chroot.
-	root []string
-	look func(*reader, *apitypes.Other)
+	root    []string
+	inspect func(*reader, *apitypes.Other)
 }
 
 var knownPrograms = []program{
 	{
-		name: "Kafka", leaderTitle: "controller", marks: []string{"brokers", "controller_epoch"},
+		name: "Kafka", leaderTitle: "controller", markers: []string{"brokers", "controller_epoch"},
 		root: []string{"admin", "config", "consumers", "isr_change_notification", "log_dir_event_notification"},
-		look: func(r *reader, o *apitypes.Other) {
+		inspect: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "brokers/ids"))...)
 			o.Leader = r.leader(path.Join(o.Path, "controller"), apps.KafkaController)
 		},
 	},
 	{
-		name: "Solr", leaderTitle: "overseer", marks: []string{"live_nodes", "overseer"},
+		name: "Solr", leaderTitle: "overseer", markers: []string{"live_nodes", "overseer"},
 		root: []string{"autoscaling", "collections", "configs", "overseer_elect"},
-		look: func(r *reader, o *apitypes.Other) {
+		inspect: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "live_nodes"))...)
 			o.Leader = r.leader(path.Join(o.Path, "overseer_elect/leader"), apps.SolrOverseer)
 		},
 	},
-	{name: "BookKeeper", marks: []string{"available", "LAYOUT"}, look: lookAtBookies},
-	{name: "HDFS", leaderTitle: "active NameNode", parent: "hadoop-ha", look: lookAtHadoop},
-	{name: "YARN", leaderTitle: "active ResourceManager", parent: "yarn-leader-election", look: lookAtHadoop},
-	{name: "HDFS", leaderTitle: "active NameNode", marks: []string{activeBreadCrumb}, look: func(r *reader, o *apitypes.Other) {
-		if apps.ActiveHadoopServer(r.data(path.Join(o.Path, activeBreadCrumb))).RPC == "" {
-			o.Program, o.Office = "YARN", "active ResourceManager"
-		}
-		lookAtHadoop(r, o)
-	}},
+	{name: "BookKeeper", markers: []string{"available", "LAYOUT"}, inspect: inspectBookies},
+	{name: "HDFS", leaderTitle: "active NameNode", parent: "hadoop-ha", inspect: inspectHadoop},
+	{name: "YARN", leaderTitle: "active ResourceManager", parent: "yarn-leader-election", inspect: inspectHadoop},
 	{
-		name: "Flink", leaderTitle: "leading JobManager", marks: []string{"leader", "jobgraphs"},
-		look: func(r *reader, o *apitypes.Other) {
+		name: "HDFS", leaderTitle: "active NameNode", markers: []string{activeBreadCrumb},
+		inspect: func(r *reader, o *apitypes.Other) {
+			if apps.ActiveHadoopServer(r.data(path.Join(o.Path, activeBreadCrumb))).RPC == "" {
+				o.Program, o.Office = "YARN", "active ResourceManager"
+			}
+			inspectHadoop(r, o)
+		},
+	},
+	{
+		name: "Flink", leaderTitle: "leading JobManager", markers: []string{"leader", "jobgraphs"},
+		inspect: func(r *reader, o *apitypes.Other) {
 			o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager/connection_info"), apps.FlinkLeader)
 			if o.Leader == "" {
 				o.Leader = r.leader(path.Join(o.Path, "leader/resource_manager"+flinkLockSuffix), apps.FlinkLeader)
@@ -192,8 +198,8 @@ var knownPrograms = []program{
 		},
 	},
 	{
-		name: "Patroni", leaderTitle: "primary", marks: []string{"initialize", "members"},
-		look: func(r *reader, o *apitypes.Other) {
+		name: "Patroni", leaderTitle: "primary", markers: []string{"initialize", "members"},
+		inspect: func(r *reader, o *apitypes.Other) {
 			o.Members = append(o.Members, r.children(path.Join(o.Path, "members"))...)
 			o.Leader = string(r.data(path.Join(o.Path, "leader")))
 		},
@@ -209,15 +215,15 @@ const (
 	readOnlyBookies = "readonly"
 )
 
-// is reports whether the znode at a path, with those children, is a root of p.
-func (p program) is(at string, children []string) bool {
+// isRoot reports whether the znode with this path and these children is a root of p.
+func (p program) isRoot(at string, children []string) bool {
 	if p.parent != "" {
 		return path.Base(path.Dir(at)) == p.parent
 	}
-	return !slices.ContainsFunc(p.marks, func(mark string) bool { return !slices.Contains(children, mark) })
+	return !slices.ContainsFunc(p.markers, func(mark string) bool { return !slices.Contains(children, mark) })
 }
 
-func lookAtHadoop(r *reader, o *apitypes.Other) {
+func inspectHadoop(r *reader, o *apitypes.Other) {
 	o.Leader = r.leader(path.Join(o.Path, "ActiveStandbyElectorLock"), activeServer)
 }
 
@@ -230,7 +236,7 @@ func activeServer(data []byte) string {
 	return s.Name + " at " + s.RPC
 }
 
-func lookAtBookies(r *reader, o *apitypes.Other) {
+func inspectBookies(r *reader, o *apitypes.Other) {
 	available := path.Join(o.Path, "available")
 	for _, name := range r.children(available) {
 		if name != readOnlyBookies {
@@ -243,16 +249,17 @@ func lookAtBookies(r *reader, o *apitypes.Other) {
 	case len(o.Members) == 0:
 		o.Problem = "no bookie is up"
 	case len(readOnly) > 0:
-		o.Problem = fmt.Sprintf("%d of %d bookies are read-only; their disks may be full", len(readOnly), len(o.Members))
+		o.Problem = fmt.Sprintf("%d of %d bookies are read-only; their disks may be full", len(readOnly),
+			len(o.Members))
 	}
 }
 
-// meanings describe the znodes of other programs. end matches the end of a path, with * for any name. say returns "" if
-// the data does not look like that program's.
-var meanings = []struct {
-	program znodes.Kind
-	end     string
-	say     func(name string, data []byte) string
+// znodeDescribers describe the znodes of other programs. end matches the end of a path, with * for any name. describe
+// returns "" if the data does not look like that program's.
+var znodeDescribers = []struct {
+	program  znodes.Kind
+	end      string
+	describe func(name string, data []byte) string
 }{
 	{"kafka", "brokers/ids/*", func(name string, data []byte) string {
 		return prefixed("Kafka broker "+name+" at ", apps.KafkaBroker(data))
@@ -264,7 +271,9 @@ var meanings = []struct {
 	{"solr", "overseer_elect/leader", func(_ string, data []byte) string {
 		return prefixed("Solr's overseer is ", apps.SolrOverseer(data))
 	}},
-	{"bookkeeper", "ledgers/available/readonly/*", func(name string, _ []byte) string { return "bookie " + name + " is up, but read-only" }},
+	{"bookkeeper", "ledgers/available/readonly/*", func(name string, _ []byte) string {
+		return "bookie " + name + " is up, but read-only"
+	}},
 	{"bookkeeper", "ledgers/available/*", func(name string, _ []byte) string {
 		if name == readOnlyBookies {
 			return ""
@@ -313,15 +322,15 @@ func prefixed(prefix, name string) string {
 	return prefix + name
 }
 
-// ofProgram describes a znode outside HBase. It returns nil if the znode is not recognized.
-func ofProgram(path string, data []byte) *Decoded {
+// describeProgramZnode describes a znode outside HBase. It returns nil if the znode is not recognized.
+func describeProgramZnode(path string, data []byte) *Decoded {
 	names := strings.Split(path, "/")
-	for _, m := range meanings {
+	for _, m := range znodeDescribers {
 		name, is := endsIn(names, strings.Split(m.end, "/"))
 		if !is {
 			continue
 		}
-		if text := m.say(name, data); text != "" {
+		if text := m.describe(name, data); text != "" {
 			return &Decoded{Kind: m.program, Summary: text}
 		}
 	}

@@ -16,14 +16,16 @@ import (
 )
 
 // Programs are recognized by their znodes. test/compat/stack tests the real programs.
-func TestOthers(t *testing.T) {
+func TestOthersRecognizesProgramsByTheirZnodes(t *testing.T) {
 	q := sourcetest.NewQuorum(time.Now)
 	q.Cluster(1, 1)
 	for path, data := range map[string]string{
-		"/kafka": "", "/kafka/brokers": "", "/kafka/brokers/ids": "", "/kafka/brokers/ids/0": "", "/kafka/brokers/ids/7": "", "/kafka/controller_epoch": "3",
+		"/kafka": "", "/kafka/brokers": "", "/kafka/brokers/ids": "", "/kafka/brokers/ids/0": "",
+		"/kafka/brokers/ids/7": "", "/kafka/controller_epoch": "3",
 		"/kafka/controller": `{"version":2,"brokerid":0}`,
-		"/service":          "", "/service/db": "", "/service/db/initialize": "1", "/service/db/members": "", "/service/db/members/n1": "{}",
-		"/mine": "", "/mine/brokers": "",
+		"/service":          "", "/service/db": "", "/service/db/initialize": "1", "/service/db/members": "",
+		"/service/db/members/n1": "{}",
+		"/mine":                  "", "/mine/brokers": "",
 	} {
 		q.Put(path, []byte(data), 0)
 	}
@@ -33,7 +35,8 @@ func TestOthers(t *testing.T) {
 		t.Fatalf("%+v, %v", others, err)
 	}
 	kafka, patroni := others.Rows[0], others.Rows[1]
-	if kafka.Program != "Kafka" || kafka.Path != "/kafka" || kafka.Leader != "0" || len(kafka.Members) != 2 || kafka.Problem != "" {
+	if kafka.Program != "Kafka" || kafka.Path != "/kafka" || kafka.Leader != "0" || len(kafka.Members) != 2 ||
+		kafka.Problem != "" {
 		t.Errorf("%+v", kafka)
 	}
 	if patroni.Program != "Patroni" || patroni.Path != "/service/db" || patroni.Problem != "there is no primary" {
@@ -54,23 +57,36 @@ func TestOthersWhereTheyAre(t *testing.T) {
 				"/infra/kafka/prod/brokers/ids/1": "", "/infra/kafka/prod/controller_epoch": "4",
 				"/infra/kafka/prod/controller": `{"brokerid":1}`,
 			},
-			want: apitypes.Other{Program: "Kafka", Path: "/infra/kafka/prod", Office: "controller", Leader: "1", Members: []string{"1"}},
+			want: apitypes.Other{
+				Program: "Kafka", Path: "/infra/kafka/prod", Office: "controller", Leader: "1", Members: []string{"1"},
+			},
 		},
 		"Kafka at the root": {
 			znodes: map[string]string{"/brokers/ids/1": "", "/controller_epoch": "4", "/controller": `{"brokerid":1}`},
-			want:   apitypes.Other{Program: "Kafka", Path: "/", Office: "controller", Leader: "1", Members: []string{"1"}},
+			want: apitypes.Other{
+				Program: "Kafka", Path: "/", Office: "controller", Leader: "1", Members: []string{"1"},
+			},
 		},
 		"Patroni in a namespace": {
 			znodes: map[string]string{"/db/main/initialize": "1", "/db/main/members/n1": "{}", "/db/main/leader": "n1"},
-			want:   apitypes.Other{Program: "Patroni", Path: "/db/main", Office: "primary", Leader: "n1", Members: []string{"n1"}},
+			want: apitypes.Other{
+				Program: "Patroni", Path: "/db/main", Office: "primary", Leader: "n1", Members: []string{"n1"},
+			},
 		},
 		"an overseer that ACLs hide": {
-			znodes: map[string]string{"/solr/live_nodes/a:1_solr": "", "/solr/overseer": "", "/solr/overseer_elect/leader": `{"id":"7-a:1_solr-n_1"}`},
+			znodes: map[string]string{
+				"/solr/live_nodes/a:1_solr": "", "/solr/overseer": "",
+				"/solr/overseer_elect/leader": `{"id":"7-a:1_solr-n_1"}`,
+			},
 			hidden: "/solr/overseer_elect/leader",
-			want:   apitypes.Other{Program: "Solr", Path: "/solr", Office: "overseer", Members: []string{"a:1_solr"}, Hidden: true},
+			want: apitypes.Other{
+				Program: "Solr", Path: "/solr", Office: "overseer", Members: []string{"a:1_solr"}, Hidden: true,
+			},
 		},
 		"bookies without room": {
-			znodes: map[string]string{"/ledgers/LAYOUT": "", "/ledgers/available/b1:3181": "", "/ledgers/available/readonly/b2:3181": ""},
+			znodes: map[string]string{
+				"/ledgers/LAYOUT": "", "/ledgers/available/b1:3181": "", "/ledgers/available/readonly/b2:3181": "",
+			},
 			want: apitypes.Other{
 				Program: "BookKeeper", Path: "/ledgers", Members: []string{"b1:3181", "b2:3181"},
 				Problem: "1 of 2 bookies are read-only; their disks may be full",
@@ -78,15 +94,25 @@ func TestOthersWhereTheyAre(t *testing.T) {
 		},
 		"stopped NameNodes": {
 			znodes: map[string]string{"/hadoop-ha/ns1": ""},
-			want:   apitypes.Other{Program: "HDFS", Path: "/hadoop-ha/ns1", Office: "active NameNode", Problem: "there is no active NameNode"},
+			want: apitypes.Other{
+				Program: "HDFS", Path: "/hadoop-ha/ns1", Office: "active NameNode",
+				Problem: "there is no active NameNode",
+			},
 		},
 		"a stopped ResourceManager in a znode of its own": {
 			znodes: map[string]string{"/my/yarn/" + activeBreadCrumb: "\x0a\x01c\x12\x03rm1"},
-			want:   apitypes.Other{Program: "YARN", Path: "/my/yarn", Office: "active ResourceManager", Problem: "there is no active ResourceManager"},
+			want: apitypes.Other{
+				Program: "YARN", Path: "/my/yarn", Office: "active ResourceManager",
+				Problem: "there is no active ResourceManager",
+			},
 		},
 		"an old Flink": {
-			znodes: map[string]string{"/flink/default/jobgraphs": "", flinkAt: "\xac\xed flink@jm1:6123/user/rpc/resource_manager_0"},
-			want:   apitypes.Other{Program: "Flink", Path: "/flink/default", Office: "leading JobManager", Leader: "jm1:6123"},
+			znodes: map[string]string{
+				"/flink/default/jobgraphs": "", flinkAt: "\xac\xed flink@jm1:6123/user/rpc/resource_manager_0",
+			},
+			want: apitypes.Other{
+				Program: "Flink", Path: "/flink/default", Office: "leading JobManager", Leader: "jm1:6123",
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -183,7 +209,7 @@ func TestOthersHiddenNow(t *testing.T) {
 }
 
 // The znodes of known programs are described, and lookalikes are not.
-func TestMeanings(t *testing.T) {
+func TestZnodesOfKnownProgramsAreDescribed(t *testing.T) {
 	for _, c := range []struct{ path, data, want string }{
 		{"/kafka/brokers/ids/1", `{"host":"k1","port":9092}`, "Kafka broker 1 at k1:9092"},
 		{"/brokers/ids/1", `{"host":null,"port":-1,"endpoints":["SSL://k1:9093"]}`, "Kafka broker 1 at SSL://k1:9093"},
@@ -194,18 +220,27 @@ func TestMeanings(t *testing.T) {
 		{"/solr/overseer_elect/leader", `{"id":"72-s1:8983_solr-n_0"}`, "Solr's overseer is s1:8983_solr"},
 		{"/ledgers/available/b1:3181", "", "bookie b1:3181 lives"},
 		{"/ledgers/available/readonly", "", ""},
-		{"/hadoop-ha/orders/ActiveStandbyElectorLock", "\x0a\x06orders\x12\x03nn2\x1a\x02h2\x20\xd4\x3e", "active NameNode nn2 at h2:8020"},
+		{
+			"/hadoop-ha/orders/ActiveStandbyElectorLock", "\x0a\x06orders\x12\x03nn2\x1a\x02h2\x20\xd4\x3e",
+			"active NameNode nn2 at h2:8020",
+		},
 		{"/yarn-leader-election/c/ActiveBreadCrumb", "\x0a\x01c\x12\x03rm1", "the last active ResourceManager was rm1"},
 		{"/hadoop-ha/orders/ActiveStandbyElectorLock", "", ""},
-		{"/flink/default/leader/resource_manager/connection_info", "\xac\xed flink@f1:6123/user/rpc/x", "Flink's resource_manager is led from f1:6123"},
-		{"/flink/default/leader/dispatcher_lock", "\xac\xed flink@f1:6123/user/rpc/x", "Flink's dispatcher is led from f1:6123"},
+		{
+			"/flink/default/leader/resource_manager/connection_info", "\xac\xed flink@f1:6123/user/rpc/x",
+			"Flink's resource_manager is led from f1:6123",
+		},
+		{
+			"/flink/default/leader/dispatcher_lock", "\xac\xed flink@f1:6123/user/rpc/x",
+			"Flink's dispatcher is led from f1:6123",
+		},
 		{"/ledgers/available/readonly/b1:3181", "", "bookie b1:3181 is up, but read-only"},
 		{"/service/db/leader", "n1", "PostgreSQL's primary is n1"},
 		{"/service/db/members/n1", `{"state":"running","role":"primary"}`, "PostgreSQL n1, primary, running"},
 		{"/leader", "n1", ""},
 	} {
 		got := ""
-		if d := ofProgram(c.path, []byte(c.data)); d != nil {
+		if d := describeProgramZnode(c.path, []byte(c.data)); d != nil {
 			got = d.Summary
 		}
 		if got != c.want {

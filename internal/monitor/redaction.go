@@ -15,15 +15,21 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// wording has words for the findings of a cluster that has secrets. They come from a second doctor, which sees only
-// the public view, and so cannot name anything else. The first doctor alone decides what is wrong.
-type wording struct {
-	generation int // see hbasemodel.Secrecy
-	examiner   *doctor.Evaluator
+// This file redacts findings for visitors. A finding's text can name protected znodes, tables or servers. So a cluster
+// with secrets gets a second evaluator, which sees only the public view, and therefore cannot name anything else.
+// Visitors get the text of the second evaluator's findings. The main evaluator alone decides what is wrong.
 
+// redaction holds the redacted findings of one cluster.
+type redaction struct {
+	// generation is that of hbasemodel.Secrecy when the redaction was created, or -1 for a cluster that is gone. It
+	// never changes: a new generation gets a new redaction.
+	generation int
+	evaluator  *doctor.Evaluator // used only under evaluations.running
+
+	// mu guards the remaining fields.
 	mu       sync.Mutex
-	twins    map[findingKey]doctor.Anomaly // the second doctor's findings, by the first one's
-	evidence doctor.Verdict
+	redacted map[findingKey]doctor.Anomaly // the second evaluator's findings, by the main one's
+	evidence doctor.Verdict                // the result of gather for the public view
 }
 
 // findingKey identifies a finding by its message, as in an event, or else by its subject and start.
@@ -38,40 +44,41 @@ func byStart(a doctor.Anomaly) findingKey {
 	return findingKey{rule: a.Rule, subject: a.Subject, since: a.Since.UnixMilli()}
 }
 
-// maxTwins bounds a wording. Findings that it has forgotten are described by their rule alone.
-const maxTwins = 8192
+// maxRedacted bounds redaction.redacted. A finding that has been dropped from it is described by its rule alone.
+const maxRedacted = 8192
 
-// wordingOf returns the wording of a cluster, or nil if it has none. The result may be out of date.
-func (l *Monitor) wordingOf(parent string) *wording {
-	w, _ := l.wordings.Load(parent)
-	found, _ := w.(*wording)
+// redactionOf returns the redaction of a cluster, or nil if it has none. The result may be out of date.
+func (l *Monitor) redactionOf(parent string) *redaction {
+	w, _ := l.redactions.Load(parent)
+	found, _ := w.(*redaction)
 	return found
 }
 
-// forgetWords frees the wording of a cluster that is gone. Its events still count as having secrets.
-func (l *Monitor) forgetWords(parent string) {
-	if l.wordingOf(parent) != nil {
-		l.wordings.Store(parent, &wording{generation: -1})
+// forgetRedaction frees the redaction of a cluster that is gone. Its events still count as having secrets.
+func (l *Monitor) forgetRedaction(parent string) {
+	if l.redactionOf(parent) != nil {
+		l.redactions.Store(parent, &redaction{generation: -1})
 	}
 }
 
-// reword lets the second doctor examine a case, if the first one's report may name something protected.
-func (l *Monitor) reword(x doctor.Input, report *doctor.Report, found *assessment) {
+// redact runs the second evaluator on the public part of x, if the main evaluator's report may name something
+// protected.
+func (l *Monitor) redact(x doctor.Input, report *doctor.Report, found *assessment) {
 	parent, v := found.Cluster, l.public()
-	generation, w := v.model.Secrecy(parent).Generation, l.wordingOf(parent)
-	rights := v.survey(context.Background())
-	elsewhere, misses := rights.namesProtected(), apitypes.Completeness{}
+	generation, w := v.model.Secrecy(parent).Generation, l.redactionOf(parent)
+	acls := v.checkACLs(context.Background())
+	elsewhere, misses := acls.namesProtected(), apitypes.Completeness{}
 	if x.Traffic != nil && len(found.Rows)+len(found.Pending) > 0 { // findings quote the paths that clients miss
 		x.Traffic = new(*x.Traffic)
-		x.Traffic.Misses = withhold(rights, &misses, x.Traffic.Misses, func(m hbasemodel.Miss) string { return m.Path })
+		x.Traffic.Misses = withhold(acls, &misses, x.Traffic.Misses, func(m hbasemodel.Miss) string { return m.Path })
 	}
 	secret := generation > 0 || w != nil || misses.Hidden > 0 || slices.ContainsFunc(report.Raised, elsewhere)
 	if !v.visitor || !secret {
 		return
 	}
 	if w == nil || w.generation != generation {
-		w = &wording{generation: generation, examiner: doctor.NewEvaluator(*l.o.Thresholds)}
-		l.wordings.Store(parent, w)
+		w = &redaction{generation: generation, evaluator: doctor.NewEvaluator(*l.o.Thresholds)}
+		l.redactions.Store(parent, w)
 	}
 	var err error
 	if x.Snapshot, err = v.model.Snapshot(parent); err != nil { // visitors do not see this cluster
@@ -90,11 +97,11 @@ func (l *Monitor) reword(x doctor.Input, report *doctor.Report, found *assessmen
 		v.hidePorts(s)
 		s.Ephemerals = nil
 	}
-	second := w.examiner.Evaluate(&x)
+	second := w.evaluator.Evaluate(&x)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.evidence = gather(&x); w.twins == nil || len(w.twins) > maxTwins {
-		w.twins = map[findingKey]doctor.Anomaly{}
+	if w.evidence = gather(&x); w.redacted == nil || len(w.redacted) > maxRedacted {
+		w.redacted = map[findingKey]doctor.Anomaly{}
 	}
 	current := slices.DeleteFunc(slices.Concat(second.Anomalies, second.Pending, second.Silenced), elsewhere)
 	w.pair(byStart, slices.Concat(found.Rows, found.Pending, found.Silenced), current)
@@ -103,24 +110,25 @@ func (l *Monitor) reword(x doctor.Input, report *doctor.Report, found *assessmen
 		slices.DeleteFunc(slices.Concat(second.Cleared, second.Doubtful), elsewhere))
 }
 
-// pair stores the twin of each finding: that with the same subject or, if the subject is hidden, the same start.
-func (w *wording) pair(key func(doctor.Anomaly) findingKey, first, second []doctor.Anomaly) {
+// pair stores the redacted form of each finding in first. That is the finding in second with the same subject or, if
+// the subject is hidden, the same start. The caller holds w.mu.
+func (w *redaction) pair(key func(doctor.Anomaly) findingKey, first, second []doctor.Anomaly) {
 	for _, a := range first {
-		i := slices.IndexFunc(second, func(b doctor.Anomaly) bool { return isSame(a, b) })
+		i := slices.IndexFunc(second, func(b doctor.Anomaly) bool { return sameFinding(a, b) })
 		if i < 0 {
 			i = slices.IndexFunc(second, func(b doctor.Anomaly) bool {
-				return a.Rule == b.Rule && a.Since.Equal(b.Since) && !has(first, b)
+				return a.Rule == b.Rule && a.Since.Equal(b.Since) && !containsFinding(first, b)
 			})
 		}
 		if i >= 0 {
-			w.twins[key(a)] = second[i]
+			w.redacted[key(a)] = second[i]
 			second = slices.Concat(second[:i], second[i+1:])
 		}
 	}
 }
 
-// namesProtected returns a test for findings that name a protected znode outside their cluster.
-func (s *survey) namesProtected() func(doctor.Anomaly) bool {
+// namesProtected returns a predicate for findings that name a protected znode outside their cluster.
+func (s *aclCheck) namesProtected() func(doctor.Anomaly) bool {
 	return func(a doctor.Anomaly) bool {
 		return slices.ContainsFunc(a.Znodes, func(at string) bool {
 			return !znodepaths.Within(at, a.Cluster) && !s.mayName(at)
@@ -128,34 +136,35 @@ func (s *survey) namesProtected() func(doctor.Anomaly) bool {
 	}
 }
 
-// hasSecrets reports whether the first doctor's words about a cluster may name something protected.
+// hasSecrets reports whether the main evaluator's findings about a cluster may name something protected.
 func (l *Monitor) hasSecrets(parent string) bool {
-	return l.model.Secrecy(parent).Generation > 0 || l.wordingOf(parent) != nil || l.Latest().wordingOf(parent) != nil
+	return l.model.Secrecy(parent).Generation > 0 || l.redactionOf(parent) != nil ||
+		l.Latest().redactionOf(parent) != nil
 }
 
-// twin returns the second doctor's words for a finding.
-func (l *Monitor) twin(a doctor.Anomaly) (doctor.Anomaly, bool) {
+// redactedFinding returns the second evaluator's form of a finding, if there is one.
+func (l *Monitor) redactedFinding(a doctor.Anomaly) (doctor.Anomaly, bool) {
 	for _, of := range []*Monitor{l, l.Latest()} {
-		if w := of.wordingOf(a.Cluster); w != nil && w.generation == of.model.Secrecy(a.Cluster).Generation {
-			if twin, known := w.get(a); known {
-				return twin, true
+		if w := of.redactionOf(a.Cluster); w != nil && w.generation == of.model.Secrecy(a.Cluster).Generation {
+			if redacted, known := w.get(a); known {
+				return redacted, true
 			}
 		}
 	}
 	return doctor.Anomaly{}, false
 }
 
-func (w *wording) get(a doctor.Anomaly) (doctor.Anomaly, bool) {
+func (w *redaction) get(a doctor.Anomaly) (doctor.Anomaly, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	twin, known := w.twins[byStart(a)]
-	if told, is := w.twins[byMessage(a)]; is {
-		return told, true
+	redacted, known := w.redacted[byStart(a)]
+	if exact, is := w.redacted[byMessage(a)]; is {
+		return exact, true
 	}
-	return twin, known
+	return redacted, known
 }
 
-func (w *wording) lastEvidence() doctor.Verdict {
+func (w *redaction) lastEvidence() doctor.Verdict {
 	if w == nil {
 		return doctor.Verdict{}
 	}
@@ -164,32 +173,33 @@ func (w *wording) lastEvidence() doctor.Verdict {
 	return w.evidence
 }
 
-// hiddenSubject is the subject of a finding that has no public words.
+// hiddenSubject is the subject of a finding that has no redacted form.
 const hiddenSubject = "(hidden)"
 
-// publicFinding returns a finding for the reader of l. Its rule, severity and times stay as they are.
-func (l *Monitor) publicFinding(s *survey, a doctor.Anomaly) doctor.Anomaly {
+// publicFinding returns a finding as l may show it. Its rule, severity and times stay as they are.
+func (l *Monitor) publicFinding(s *aclCheck, a doctor.Anomaly) doctor.Anomaly {
 	if !l.visitor || !l.hasSecrets(a.Cluster) && !s.namesProtected()(a) {
 		return a
 	}
-	twin, known := l.twin(a)
-	if !known || s.namesProtected()(twin) { // a znode may have been protected since
-		twin = doctor.Anomaly{}
-		twin.Subject, twin.Advice = hiddenSubject, "You need the details; "+textfmt.VisitorAdvice()+"."
-		twin.Summary = "The doctor has found " + strings.ReplaceAll(a.Name, "-", " ") + " (" + a.Rule + ")"
-		twin.Message = twin.Summary + ". The details are " + textfmt.HiddenFromVisitors + "."
+	redacted, known := l.redactedFinding(a)
+	if !known || s.namesProtected()(redacted) { // a znode may have been protected since
+		redacted = doctor.Anomaly{}
+		redacted.Subject, redacted.Advice = hiddenSubject, "You need the details; "+textfmt.VisitorAdvice()+"."
+		redacted.Summary = "The doctor has found " + strings.ReplaceAll(a.Name, "-", " ") + " (" + a.Rule + ")"
+		redacted.Message = redacted.Summary + ". The details are " + textfmt.HiddenFromVisitors + "."
 	}
-	twin.Rule, twin.Name, twin.Cluster, twin.Explanation = a.Rule, a.Name, a.Cluster, a.Explanation
-	twin.Severity, twin.Since, twin.Urgent, twin.Early, twin.Stale = a.Severity, a.Since, a.Urgent, a.Early, a.Stale
-	if len(twin.Instances) != len(a.Instances) {
-		twin.Instances = nil
+	redacted.Rule, redacted.Name, redacted.Cluster, redacted.Explanation = a.Rule, a.Name, a.Cluster, a.Explanation
+	redacted.Severity, redacted.Since, redacted.Urgent = a.Severity, a.Since, a.Urgent
+	redacted.Early, redacted.Stale = a.Early, a.Stale
+	if len(redacted.Instances) != len(a.Instances) {
+		redacted.Instances = nil
 		for _, i := range a.Instances {
-			twin.Instances = append(twin.Instances, doctor.Instance{
-				Subject: hiddenSubject, Severity: i.Severity, Message: twin.Message, Since: i.Since,
+			redacted.Instances = append(redacted.Instances, doctor.Instance{
+				Subject: hiddenSubject, Severity: i.Severity, Message: redacted.Message, Since: i.Since,
 			})
 		}
 	}
-	return twin
+	return redacted
 }
 
 // publicNote implements hbasemodel.Visitor.Note.
@@ -197,19 +207,20 @@ func (l *Monitor) publicNote(e hbasemodel.Event) string {
 	a := doctor.Anomaly{Cluster: e.Cluster, Rule: e.Name, Message: e.Note}
 	var forgotten bool
 	a.Znodes, forgotten = l.quoted.get(a)
-	elsewhere := l.survey(context.Background()).namesProtected()
+	elsewhere := l.checkACLs(context.Background()).namesProtected()
 	if !forgotten && !l.hasSecrets(e.Cluster) && !elsewhere(a) {
 		return e.Note
 	}
-	if twin, known := l.twin(a); known && !elsewhere(twin) {
-		return twin.Message
+	if redacted, known := l.redactedFinding(a); known && !elsewhere(redacted) {
+		return redacted.Message
 	}
 	return "The details are " + textfmt.HiddenFromVisitors + "."
 }
 
-// publicAssessment replaces what a visitor may not see of an assessment, whose slices it does not change.
+// publicAssessment redacts an assessment for a visitor. It copies the slices before it changes them, because they are
+// shared.
 func (l *Monitor) publicAssessment(a *assessment) {
-	s := l.survey(context.Background())
+	s := l.checkACLs(context.Background())
 	for _, rows := range []*[]doctor.Anomaly{&a.Rows, &a.Pending, &a.Silenced} {
 		*rows = slices.Clone(*rows)
 		for i, row := range *rows {
@@ -224,7 +235,7 @@ func (l *Monitor) publicAssessment(a *assessment) {
 	if !l.hasSecrets(a.Cluster) {
 		return
 	}
-	v, second := &a.Verdict, l.wordingOf(a.Cluster).lastEvidence()
+	v, second := &a.Verdict, l.redactionOf(a.Cluster).lastEvidence()
 	if v.Omitted != second.Omitted {
 		v.Omitted = textfmt.Withhold(v.Omitted)
 	}
@@ -234,7 +245,7 @@ func (l *Monitor) publicAssessment(a *assessment) {
 	all := len(v.Absent)
 	v.Missing, v.Absent, v.LeftAlone = nil, nil, nil
 	public, err := l.model.Snapshot(a.Cluster)
-	whole, gone := l.whole.model.Cluster(a.Cluster)
+	whole, gone := l.base.model.Cluster(a.Cluster)
 	if err != nil || gone != nil {
 		return
 	}
@@ -249,29 +260,29 @@ func (l *Monitor) publicAssessment(a *assessment) {
 	}
 }
 
-// maxQuoted bounds quoted.
+// maxQuoted bounds the entries of quotedZnodes.
 const maxQuoted = 8192
 
-// quoted remembers the znodes outside their cluster that findings name. An event has only a finding's message, and
-// visitors must not see that once such a znode is protected.
-type quoted struct {
+// quotedZnodes remembers the znodes of findings that name a znode outside their cluster. An event has only a finding's
+// message, and visitors must not see that message once such a znode is protected.
+type quotedZnodes struct {
 	mu     sync.Mutex
 	znodes map[findingKey][]string // a key with only a rule means that some of its findings were forgotten
 }
 
-func (q *quoted) add(a doctor.Anomaly) {
+func (q *quotedZnodes) add(a doctor.Anomaly) {
 	if slices.ContainsFunc(a.Znodes, func(at string) bool { return !znodepaths.Within(at, a.Cluster) }) {
 		q.addAll(map[findingKey][]string{byMessage(a): a.Znodes})
 	}
 }
 
-func (q *quoted) recall(earlier *quoted) {
+func (q *quotedZnodes) recall(earlier *quotedZnodes) {
 	earlier.mu.Lock()
 	defer earlier.mu.Unlock()
 	q.addAll(earlier.znodes)
 }
 
-func (q *quoted) addAll(more map[findingKey][]string) {
+func (q *quotedZnodes) addAll(more map[findingKey][]string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if all := q.znodes; all == nil || len(all) >= maxQuoted {
@@ -283,7 +294,7 @@ func (q *quoted) addAll(more map[findingKey][]string) {
 	maps.Copy(q.znodes, more)
 }
 
-func (q *quoted) get(a doctor.Anomaly) (znodes []string, forgotten bool) {
+func (q *quotedZnodes) get(a doctor.Anomaly) (znodes []string, forgotten bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	znodes, known := q.znodes[byMessage(a)]

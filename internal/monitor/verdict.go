@@ -12,18 +12,22 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file computes a cluster's verdict in two steps. gather collects the evidence that the cluster works, and decide
+// combines that with the doctor's findings.
+
 // The verdicts.
 const (
-	// Healthy means that there is no problem, and evidence that all regions are served.
+	// Healthy means that there is no warning or critical finding, and evidence that all regions are served.
 	Healthy doctor.Health = "healthy"
-	// Unchecked means that no problem is known, but that evidence is missing.
+	// Unchecked means that there is no warning or critical finding, but that evidence is missing.
 	Unchecked doctor.Health = "unchecked"
 	Warning                 = doctor.Health(doctor.Warning)
 	Critical                = doctor.Health(doctor.Critical)
 )
 
-// decide is the one function that decides a verdict: the worst finding; else Unchecked if evidence is missing; else
-// Healthy. v comes from gather, and findings have the worst first.
+// decide is the only function that decides a verdict. The verdict is the severity of the worst finding, unless that is
+// a notice. Otherwise it is Unchecked if evidence is missing, and else Healthy. v comes from gather, and findings must
+// have the worst first.
 func decide(v doctor.Verdict, findings []doctor.Anomaly) doctor.Verdict {
 	switch {
 	case len(findings) > 0 && findings[0].Severity != doctor.Info:
@@ -40,8 +44,9 @@ func decide(v doctor.Verdict, findings []doctor.Anomaly) doctor.Verdict {
 
 func worstFirst(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() }
 
-// probation is how long the verdict waits for the next death, after a region server has left or come back.
-const probation = 30 * time.Second
+// settleTime is how long the verdict stays Unchecked after a region server has failed or come back, in case another
+// failure follows.
+const settleTime = 30 * time.Second
 
 // gather returns what is known to work, and which evidence is missing. The result has no State yet: see decide.
 func gather(c *doctor.Input) doctor.Verdict {
@@ -61,7 +66,7 @@ func gather(c *doctor.Input) doctor.Verdict {
 		ofMaster = serverstate.MasterTroubles(s, c.Sessions)[m.Server.String()]
 	}
 	v.Text = describeServers(s, v, silent, ofMaster)
-	v.Unchecked, v.Headline = uncounted(c, silent), v.Text
+	v.Unchecked, v.Headline = whyUncounted(c, silent), v.Text
 	if v.Unchecked != "" {
 		if s.Cluster.Up {
 			v.Headline += "; regions not checked"
@@ -69,7 +74,7 @@ func gather(c *doctor.Input) doctor.Verdict {
 		return v
 	}
 	v.Omitted, v.LeftAlone = s.Probes.FaultsOmitted, s.Probes.LeftAlone
-	v.Regions, v.Unchecked = &s.Probes.Census.Counts, unconfirmed(s, len(silent), ofMaster, c.Now)
+	v.Regions, v.Unchecked = &s.Probes.Census.Counts, whyUnconfirmed(s, len(silent), ofMaster, c.Now)
 	if v.Unchecked != "" {
 		v.Headline += "; regions not fully checked"
 		return v
@@ -134,8 +139,8 @@ func describeServers(
 	return text
 }
 
-// uncounted says why there is no current count of the regions. It returns "" if there is one.
-func uncounted(c *doctor.Input, silent map[string]serverstate.Trouble) string {
+// whyUncounted explains why there are no current region counts. It returns "" if there are.
+func whyUncounted(c *doctor.Input, silent map[string]serverstate.Trouble) string {
 	s, p, meta := c.Snapshot, c.Snapshot.Probes, serverstate.Meta(c.Snapshot)
 	switch {
 	case s.Cluster.ClientCopy:
@@ -160,8 +165,9 @@ func uncounted(c *doctor.Input, silent map[string]serverstate.Trouble) string {
 	return ""
 }
 
-// unconfirmed says why regions that were counted as open may not serve. It returns "" if there is no such doubt.
-func unconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster serverstate.Trouble, now time.Time) string {
+// whyUnconfirmed explains why regions that were counted as open may not be serving. It returns "" if there is no such
+// doubt.
+func whyUnconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster serverstate.Trouble, now time.Time) string {
 	if !ofMaster.Answers() {
 		return "the active master does not answer"
 	}
@@ -175,7 +181,7 @@ func unconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster serverstate.Troubl
 	}
 	young := map[string]bool{}
 	for _, r := range s.RegionServers.Rows {
-		if now.Sub(r.Since) < probation {
+		if now.Sub(r.Since) < settleTime {
 			young[r.Server.Address()] = true
 		}
 	}
@@ -190,7 +196,7 @@ func unconfirmed(s *hbasemodel.Snapshot, silent int, ofMaster serverstate.Troubl
 		case l.Role != hbasemodel.RoleRegionServer:
 		case suspect && len(young) > 0 && young[l.Server.Address()]:
 			return l.Server.Address() + " has just restarted"
-		case l.Left.After(s.Probes.Census.At), suspect && now.Sub(l.Left) < probation:
+		case l.Left.After(s.Probes.Census.At), suspect && now.Sub(l.Left) < settleTime:
 			return l.Server.Address() + " has just left"
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
-// Watchers says which session watches which path.
+// Watchers lists which session watches which path.
 type Watchers struct {
 	apitypes.Completeness
 	DataOnly bool               `json:"dataOnly,omitempty" doc:"a ZooKeeper omits watches of children, and all kinds"`
@@ -31,17 +31,17 @@ func (l *Monitor) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watc
 	if err := f.Validate(); err != nil {
 		return nil, err
 	}
-	own, told, err := ask(ctx, l, func(ctx context.Context) (hbasemodel.WatchList, error) {
+	own, completeness, err := ask(ctx, l, func(ctx context.Context) (hbasemodel.WatchList, error) {
 		return sourceapi.ListWatches(ctx, l.o.Quorum, f)
 	})
 	if err != nil {
 		return nil, err
 	}
-	w := &Watchers{Completeness: told, Rows: []hbasemodel.Watch{}}
-	if !told.Told {
+	w := &Watchers{Completeness: completeness, Rows: []hbasemodel.Watch{}}
+	if !completeness.Told {
 		return w, nil
 	}
-	if err := l.survey(ctx).refuseUnlisted(f.Path); err != nil {
+	if err := l.checkACLs(ctx).refuseUnlisted(f.Path); err != nil {
 		return nil, err
 	}
 	w.Rows, w.Missing, w.DataOnly = append(w.Rows, own.Rows...), own.Missing, own.DataOnly
@@ -53,9 +53,9 @@ func (l *Monitor) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (*Watc
 	// A session that moves has two connections for a moment.
 	w.Rows = slices.CompactFunc(w.Rows, func(a, b hbasemodel.Watch) bool { return sourceapi.CompareWatches(a, b) == 0 })
 	// A member that hangs has used up ctx, and ACLs that cannot be read would hide every row.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rightsTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), aclTimeout)
 	defer cancel()
-	w.Rows = withhold(l.survey(ctx), &w.Completeness, w.Rows, func(w hbasemodel.Watch) string { return w.Path })
+	w.Rows = withhold(l.checkACLs(ctx), &w.Completeness, w.Rows, func(w hbasemodel.Watch) string { return w.Path })
 	w.Total = len(w.Rows)
 	return w, nil
 }

@@ -81,7 +81,7 @@ type ZnodeFunc = func(ctx context.Context, path string) (*Znode, error)
 
 // Znodes returns l.Znode for an answer with many znodes. It reads the ACL of each ancestor only once.
 func Znodes(l *Monitor) ZnodeFunc {
-	s := l.patientSurvey(context.Background())
+	s := l.checkACLsUntimed(context.Background())
 	return func(ctx context.Context, path string) (*Znode, error) {
 		if err := l.away(); err != nil {
 			return nil, err
@@ -100,7 +100,7 @@ func (l *Monitor) Data(ctx context.Context, path string) ([]byte, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
-	z, _, err := l.patientSurvey(ctx).read(path)
+	z, _, err := l.checkACLsUntimed(ctx).read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (l *Monitor) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 	parent, rel, ok := l.clusterOf(z.Path)
 	if !ok {
 		if !shown.Secret {
-			shown.Decoded = ofProgram(z.Path, z.Data)
+			shown.Decoded = describeProgramZnode(z.Path, z.Data)
 		}
 		return shown, nil
 	}
@@ -148,7 +148,7 @@ func (l *Monitor) show(z hbasemodel.Znode, children []string) (*Znode, error) {
 func (l *Monitor) hiddenNow(path string) bool {
 	r := absent
 	if l.o.Present != nil {
-		r = l.o.Present.rightTo(context.Background(), path)
+		r = l.o.Present.accessTo(context.Background(), path)
 	}
 	return r == denied || r == unknown || l.protectedLater(context.Background(), path)
 }

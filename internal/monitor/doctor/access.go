@@ -14,12 +14,14 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// access are the rules about who may and who wants to reach the cluster.
+// This file has the rules about access: a wrong parent znode, mixed ACLs and refused logins (Z1 to Z3, Q21 and Q22).
+
+// access returns the rules about clients and servers that cannot find or may not use the cluster.
 func access(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "Z1", Name: "znode-parent-mismatch", Severity: Warning, outage: cannotCause,
-			When: figures("In the last %v, a client asked for HBase's znodes under a parent that has no cluster.",
+			When: fillIn("In the last %v, a client asked for HBase's znodes under a parent that has no cluster.",
 				t.Recent),
 			Explanation: "A client looks for a cluster under a parent znode that does not exist. Its " +
 				"zookeeper.znode.parent differs from the cluster's, such as /hbase-unsecure instead of /hbase. It " +
@@ -27,7 +29,7 @@ func access(t Thresholds) []Rule {
 			Advice: "Set zookeeper.znode.parent in the client's hbase-site.xml to $PARENT, or put the cluster's " +
 				"hbase-site.xml on its classpath. If a replication peer names that parent, check its cluster key, " +
 				"and whether that cluster runs." + endsAfter(t.Recent),
-			look: &look{needs: attempts, check: mismatches},
+			check: &check{needs: traffic, find: mismatches},
 		},
 		{
 			ID: "Z2", Name: "access-mixed", Severity: Warning, outage: canCause,
@@ -38,7 +40,7 @@ func access(t Thresholds) []Rule {
 			Advice: "To see who has access, run `hquorum zk getAcl PATH`. If HBase's security is on, its user should " +
 				"own the znodes. If it is off, they must be open to everybody: protecting them would lock the " +
 				"servers out. See \"Securing ZooKeeper Data\" in HBase's manual, and its tool ZKAclReset.",
-			look: &look{check: mixedAccess},
+			check: &check{find: mixedAccess},
 		},
 		{
 			ID: "Z3", Name: "servers-locked-out", Severity: Warning, outage: canCause,
@@ -46,15 +48,15 @@ func access(t Thresholds) []Rule {
 			Explanation: "A server that cannot log in loses its session and its znode, even if its process runs " +
 				"on. A new process is refused for the same reason, and exits.",
 			Advice: textfmt.ServeFlags(loginAdvice),
-			look:   &look{needs: attempts, check: refusedServers},
+			check:  &check{needs: traffic, find: refusedServers},
 		},
 	}
 }
 
-func mismatches(x *examination) {
+func mismatches(x *evaluation) {
 	type lost struct {
 		count     int
-		hbase     bool // some of it is asked for by clients of HBase only
+		hbase     bool // some of the paths are read only by clients of HBase
 		addresses []string
 		paths     []string
 	}
@@ -70,7 +72,7 @@ func mismatches(x *examination) {
 			roots[root] = l
 		}
 		l.count += m.Count
-		l.hbase = l.hbase || name != "master" // whoever elects a leader, as `hquorum elect` does, looks for that alone
+		l.hbase = l.hbase || name != "master" // a leader election, such as `hquorum elect`, reads only that
 		l.paths = append(l.paths, m.Path)
 		if !slices.Contains(l.addresses, m.Address) {
 			l.addresses = append(l.addresses, m.Address)
@@ -84,9 +86,9 @@ func mismatches(x *examination) {
 		slices.Sort(l.addresses)
 		slices.Sort(l.paths)
 		f := finding{
-			subject: root, znodes: few(l.paths),
+			subject: root, znodes: capPaths(l.paths),
 			summary: fmt.Sprintf("%s looked for HBase under %s (%s), but this cluster is under %s",
-				some(l.addresses), root, textfmt.Times(l.count), x.parent),
+				listSome(l.addresses), root, textfmt.Times(l.count), x.parent),
 		}
 		for _, p := range x.Snapshot.Replication.Peers.Rows {
 			if strings.HasSuffix(p.ClusterKey, root) { // its region servers are the clients
@@ -98,8 +100,9 @@ func mismatches(x *examination) {
 	}
 }
 
-// wrongParent splits the path that a client has missed. root is empty unless it is a parent without a cluster.
-func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
+// wrongParent splits the path of a znode that a client did not find. root is empty unless it is a parent without a
+// cluster.
+func (x *evaluation) wrongParent(m hbasemodel.Miss) (root, name string) {
 	at := strings.LastIndexByte(m.Path, '/')
 	root, name = m.Path[:max(at, 0)], m.Path[at+1:]
 	if slices.Contains(x.Parents, root) || root == x.parent {
@@ -108,9 +111,9 @@ func (x *examination) wrongParent(m hbasemodel.Miss) (root, name string) {
 	return root, name
 }
 
-// strayServer returns a client that has looked for a master under a wrong parent, from about a time on, or nil. That is
-// all that the quorum sees of a region server with that parent.
-func (x *examination) strayServer(since time.Time) *hbasemodel.Miss {
+// misdirectedClient returns a client that has looked for a master under a wrong parent since about the given time, or
+// nil. The quorum sees nothing else of a region server that has the wrong parent.
+func (x *evaluation) misdirectedClient(since time.Time) *hbasemodel.Miss {
 	if x.Traffic == nil {
 		return nil
 	}
@@ -122,7 +125,7 @@ func (x *examination) strayServer(since time.Time) *hbasemodel.Miss {
 	return nil
 }
 
-func mixedAccess(x *examination) {
+func mixedAccess(x *evaluation) {
 	if x.Snapshot.Cluster.Deleted() {
 		return
 	}
@@ -135,7 +138,7 @@ func mixedAccess(x *examination) {
 		}
 		x.add(finding{
 			subject: x.parent, znodes: paths,
-			summary: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s", some(paths)),
+			summary: fmt.Sprintf("Most znodes of the cluster have other ACLs than these: %s", listSome(paths)),
 		})
 	case hbasemodel.AccessOpen, hbasemodel.AccessSecured:
 	default:
@@ -151,11 +154,11 @@ const loginAdvice = "Remove the cause that the message names before you start an
 var loginRules = []Rule{
 	{
 		ID: "Q21", Name: "logins-refused", Severity: Warning, outage: canCause,
-		When: figures("hquorum has refused a login by SASL or TLS within %v, and Z3 does not report it. A client "+
+		When: fillIn("hquorum has refused a login by SASL or TLS within %v, and Z3 does not report it. A client "+
 			"without credentials counts only if it had a session, or keeps trying.", rejectionAge),
 		Explanation: "A refused client cannot use the quorum, and Java's client does not repeat a login by SASL.",
 		Advice:      loginAdvice + endsAfter(rejectionAge),
-		look:        &look{check: refusedClients},
+		check:       &check{find: refusedClients},
 	},
 	{
 		ID: "Q22", Name: "doctor-credentials", Severity: Warning, outage: cannotCause,
@@ -163,19 +166,19 @@ var loginRules = []Rule{
 		Explanation: "The member serves its clients, but cannot check HBase's servers and regions.",
 		Advice: "Repair the file that the message names. hquorum reads a keytab again by itself. After any other " +
 			"repair, restart the member.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.CredentialsProblem })),
+		check: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.CredentialsProblem })),
 	},
 }
 
 // refusedClients reports all recent refusals as one finding.
-func refusedClients(x *examination) {
+func refusedClients(x *evaluation) {
 	if all := x.refusedLogins(); len(all) > 0 {
 		x.add(loginFinding(all, all, ""))
 	}
 }
 
 // refusedLogins returns the recent refusals that are worth reporting.
-func (x *examination) refusedLogins() []hbasemodel.RefusedLogin {
+func (x *evaluation) refusedLogins() []hbasemodel.RefusedLogin {
 	if x.Traffic == nil {
 		return nil
 	}
@@ -184,13 +187,13 @@ func (x *examination) refusedLogins() []hbasemodel.RefusedLogin {
 	})
 }
 
-// refusedServers is like refusedClients, if servers of this cluster are among the clients.
-func refusedServers(x *examination) {
+// refusedServers is like refusedClients, but fires only if servers of this cluster are among the refused clients.
+func refusedServers(x *evaluation) {
 	down := slices.Concat(x.down, serverstate.MissingMasters(x.Snapshot, x.Now))
 	var names []string
 	var theirs []hbasemodel.RefusedLogin
 	for _, r := range x.Traffic.Logins {
-		if victims := x.victims(r, down); len(victims) > 0 && x.wants(append(victims, r.Address)...) {
+		if victims := x.lockedOutServers(r, down); len(victims) > 0 && x.wants(append(victims, r.Address)...) {
 			names, theirs = append(names, victims...), append(theirs, r)
 		}
 	}
@@ -201,29 +204,30 @@ func refusedServers(x *examination) {
 	others := slices.DeleteFunc(x.refusedLogins(), func(r hbasemodel.RefusedLogin) bool {
 		return slices.Contains(theirs, r)
 	})
-	x.add(loginFinding(append(others, theirs...), theirs, ", and so locked out "+some(slices.Compact(names))))
+	x.add(loginFinding(append(others, theirs...), theirs, ", and so locked out "+listSome(slices.Compact(names))))
 }
 
-// victims returns the servers that are down because of a refusal, and the one whose session it is about to end.
-func (x *examination) victims(r hbasemodel.RefusedLogin, down []*hbasemodel.Leaver) (names []string) {
+// lockedOutServers returns the servers that are down because of a refusal, and the one whose session it is about to
+// end.
+func (x *evaluation) lockedOutServers(r hbasemodel.RefusedLogin, down []*hbasemodel.Leaver) (names []string) {
 	for _, l := range down {
 		if lockedOut(l, r) {
 			names = append(names, short(l.Name))
 		}
 	}
 	s := x.sessions[r.Session]
-	if s != nil && !s.Connected && x.sender(s.ID) != "" && x.recent(r.Last, x.lingers(s.ID)) {
-		names = append(names, short(x.sender(s.ID)))
+	if s != nil && !s.Connected && x.serverOf(s.ID) != "" && x.recent(r.Last, x.expiryDelay(s.ID)) {
+		names = append(names, short(x.serverOf(s.ID)))
 	}
 	return names
 }
 
-// loginFinding counts all refusals, and gives the reason for the last of those that matter most.
+// loginFinding counts all refusals, and quotes the reason for the latest one in worst.
 func loginFinding(all, worst []hbasemodel.RefusedLogin, outcome string) finding {
 	f := finding{subject: "logins", merged: true, since: all[0].First}
 	var hosts []string
 	for _, r := range all {
-		f.extent, hosts = f.extent+r.Count, append(hosts, r.Address)
+		f.affected, hosts = f.affected+r.Count, append(hosts, r.Address)
 		if r.First.Before(f.since) {
 			f.since = r.First
 		}
@@ -231,7 +235,7 @@ func loginFinding(all, worst []hbasemodel.RefusedLogin, outcome string) finding 
 	slices.Sort(hosts)
 	last := slices.MaxFunc(worst, func(a, b hbasemodel.RefusedLogin) int { return a.Last.Compare(b.Last) })
 	f.summary = fmt.Sprintf("hquorum refused %s from %s%s",
-		count(f.extent, "login", "logins"), some(slices.Compact(hosts)), outcome)
+		count(f.affected, "login", "logins"), listSome(slices.Compact(hosts)), outcome)
 	f.detail = " The last reason: " + last.Why + "."
 	return f
 }
@@ -252,7 +256,7 @@ func lockedOut(l *hbasemodel.Leaver, r hbasemodel.RefusedLogin) bool {
 }
 
 // loginsExplainLoss reports whether the server whose loss has caused a finding, the latest one, was locked out.
-func loginsExplainLoss(x *examination, _, effect Anomaly) bool {
+func loginsExplainLoss(x *evaluation, _, effect Anomaly) bool {
 	down := x.down
 	if effect.Rule == "M2" || effect.Rule == "M9" {
 		down = serverstate.MissingMasters(x.Snapshot, x.Now)
@@ -262,8 +266,8 @@ func loginsExplainLoss(x *examination, _, effect Anomaly) bool {
 }
 
 // loginsExplainSilence reports whether a finding names a server whose session was refused.
-func loginsExplainSilence(x *examination, _, effect Anomaly) bool {
+func loginsExplainSilence(x *evaluation, _, effect Anomaly) bool {
 	return slices.ContainsFunc(x.Traffic.Logins, func(r hbasemodel.RefusedLogin) bool {
-		return len(x.victims(r, nil)) > 0 && names(effect, x.sender(r.Session))
+		return len(x.lockedOutServers(r, nil)) > 0 && hasSubject(effect, x.serverOf(r.Session))
 	})
 }

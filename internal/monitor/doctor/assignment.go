@@ -15,10 +15,10 @@ import (
 const askMaster = "HBase may still be recovering by itself, so repair nothing yet. Make sure that a master is " +
 	"ready, and see what it works on: `list_procedures` in `hbase shell`, or its log."
 
-// replaysWALs says why a dead server must be recovered, although assigning its regions would open them too.
+// replaysWALs explains why a dead server must be recovered, although assigning its regions would open them too.
 const replaysWALs = " That replays the server's WALs. Do not assign its regions by hand: they would lose those edits."
 
-// reusedIDs goes with a repair that makes the master start procedures on region servers.
+// reusedIDs is appended to a repair that makes the master start procedures on region servers.
 const reusedIDs = " If the master's data was removed, first restart each region server that has run since before " +
 	"that: it would ignore procedures whose IDs it has seen."
 
@@ -27,7 +27,7 @@ func assignment(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "A1", Name: "master-not-ready", Severity: Critical, outage: canCause,
-			When: figures("The active master is not ready. This is a warning at first, and critical after %v, or "+
+			When: fillIn("The active master is not ready. This is a warning at first, and critical after %v, or "+
 				"after %v if it waits for HDFS or for a dead server. When all of HBase starts, the warning waits "+
 				"that long too, and for as long as the master makes progress.", t.Starting, t.NotReady),
 			Explanation: "A master becomes active first, and then initializes. Until it is ready, nobody can create " +
@@ -35,17 +35,17 @@ func assignment(t Thresholds) []Rule {
 				"\"Server is not running yet\".",
 			Advice: "Look in the master's log for what it waits for. That is usually region servers that have " +
 				"to report, WALs that have to be split, or a system table that is not online.",
-			look: &look{needs: probes, check: masterNotReady},
+			check: &check{needs: probes, find: masterNotReady},
 		},
 		{
 			ID: "A2", Name: "regions-stuck-in-transition", Severity: Warning, outage: canCause,
-			When: figures("A region has been in transition for %v. For a system table, this is critical.",
+			When: fillIn("A region has been in transition for %v. For a system table, this is critical.",
 				t.Transition),
 			Explanation: "A region does not serve while it opens or closes, which normally takes seconds. The " +
 				"balancer does not run until the transition has ended.",
 			Advice: "Run `list_procedures` in `hbase shell`, and search the logs of the master and of the region " +
 				"server for the region's name. The master continues by itself when the cause is gone.",
-			look: &look{needs: probes, repaired: true, check: stuckRegions},
+			check: &check{needs: probes, ifRunning: true, find: stuckRegions},
 		},
 		{
 			ID: "A3", Name: "regions-on-dead-server", Severity: Critical, outage: canCause,
@@ -54,7 +54,7 @@ func assignment(t Thresholds) []Rule {
 				"recover that server. The regions stay offline. This happens after WALs or the master's data were " +
 				"deleted.",
 			Advice: askMaster,
-			look:   &look{needs: probes, repaired: true, check: strayRegions},
+			check:  &check{needs: probes, ifRunning: true, find: strayRegions},
 		},
 		{
 			ID: "A4", Name: "master-disagrees", Severity: Warning, outage: canCause,
@@ -64,16 +64,16 @@ func assignment(t Thresholds) []Rule {
 				"recover that server's regions.",
 			Advice: "Compare `status 'simple'` in `hbase shell` with `hquorum rs`. Restart a region server that " +
 				"the master does not count. If it counts a dead one, restart the master.",
-			look: &look{needs: probes, repaired: true, check: disagreements},
+			check: &check{needs: probes, ifRunning: true, find: disagreements},
 		},
 		{
 			ID: "A5", Name: "regions-offline", Severity: Critical, outage: canCause,
-			When: figures("A region of an enabled table is not open in two readings in a row. This is a warning at "+
+			When: fillIn("A region of an enabled table is not open in two readings in a row. This is a warning at "+
 				"first, and critical after %v, or as soon as the master has no procedure for it.", maxUnavailable),
 			Explanation: "Regions of an enabled table are not open on a live server. Clients can neither read nor " +
 				"write their rows.",
 			Advice: askMaster,
-			look:   &look{needs: probes, repaired: true, check: offlineRegions},
+			check:  &check{needs: probes, ifRunning: true, find: offlineRegions},
 		},
 		{
 			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical, outage: canCause,
@@ -81,25 +81,25 @@ func assignment(t Thresholds) []Rule {
 			Explanation: "Each row of a table must belong to exactly one region in hbase:meta. Clients cannot find " +
 				"the rows in a hole. Where regions overlap, clients may use the wrong one.",
 			Advice: askMaster,
-			look:   &look{needs: probes, repaired: true, check: brokenChains},
+			check:  &check{needs: probes, ifRunning: true, find: holesAndOverlaps},
 		},
 		{
 			ID: "A7", Name: "procedure-stuck", Severity: Warning, outage: canCause,
-			When: figures("One step of a master's procedure has taken %v.", maxProcedureStep),
+			When: fillIn("One step of a master's procedure has taken %v.", maxProcedureStep),
 			Explanation: "The master creates tables, moves regions and recovers servers in procedures. It retries a " +
 				"step until it succeeds, and other work on the same table or server waits meanwhile.",
 			Advice: askMaster,
-			look:   &look{needs: probes, repaired: true, check: stuckProcedures},
+			check:  &check{needs: probes, ifRunning: true, find: stuckProcedures},
 		},
 	}
 }
 
 // probedMaster returns the last answer of the master that is active now, or nil.
-func (x *examination) probedMaster() *hbasemodel.MasterProbe {
+func (x *evaluation) probedMaster() *hbasemodel.MasterProbe {
 	active, m := x.Snapshot.Masters.Active, x.probes.Master
 	isActive := func(f hbasemodel.ProbeFailure) bool { return active != nil && f.Server == active.Server }
 	if slices.ContainsFunc(x.failures(hbasemodel.FailureSkipped), isActive) {
-		x.skip("", x.uncalled())
+		x.skip("", x.whyNotCalled())
 		x.lacked |= masterAnswer
 		return nil
 	}
@@ -110,7 +110,7 @@ func (x *examination) probedMaster() *hbasemodel.MasterProbe {
 }
 
 // readyMaster returns probedMaster's answer if the master is ready, and otherwise nil.
-func (x *examination) readyMaster() *hbasemodel.MasterProbe {
+func (x *evaluation) readyMaster() *hbasemodel.MasterProbe {
 	if m := x.probedMaster(); m != nil && m.Readiness.State == hbasemodel.MasterReady {
 		return m
 	}
@@ -123,7 +123,7 @@ func awaitedByMaster(r hbasemodel.ProbedRegion) bool {
 	return r.Table == metaTable || r.Table == "hbase:namespace"
 }
 
-func masterNotReady(x *examination) {
+func masterNotReady(x *evaluation) {
 	active, m := x.Snapshot.Masters.Active, x.probedMaster()
 	if m == nil || m.Readiness.State == hbasemodel.MasterReady {
 		return
@@ -147,7 +147,7 @@ func masterNotReady(x *examination) {
 			"look in the master's log."
 	case awaited >= 0 && x.Snapshot.MasterProcedures() != nil:
 		r := x.probes.Strays[awaited]
-		f.extent = 1 // the history keeps these words, and not vaguer ones that follow
+		f.affected = 1 // so that the history keeps this message, and not a vaguer one that follows
 		f.summary += "still initializing"
 		f.detail = fmt.Sprintf(" It waits for %s (region %s), which is recorded on the "+
 			"dead server %s.", r.Table, r.Encoded, r.Server)
@@ -177,7 +177,7 @@ func masterNotReady(x *examination) {
 		}
 		if p := x.procedure(recoversServer); p != nil {
 			f.detail, f.advice = fmt.Sprintf("%s It is running %s.", f.detail, p), waitAdvice(p)
-		} else if f.hold == 0 && x.Snapshot.MasterProcedures() == nil { // HBase 2.2 tells nothing until it is ready
+		} else if f.hold == 0 && x.Snapshot.MasterProcedures() == nil { // HBase 2.2 lists none before it is ready
 			f.advice = x.adviceByLog()
 			if x.metaOfFormerRoot() {
 				f.advice = "If its log keeps saying \"is NOT online\", hbase.rootdir is empty or wrong. " + fixRoot()
@@ -192,14 +192,14 @@ func masterNotReady(x *examination) {
 }
 
 // recoverForMaster advises the recovery of a dead server that keeps the master from becoming ready.
-func (x *examination) recoverForMaster(dead payload.ServerName) string {
+func (x *evaluation) recoverForMaster(dead payload.ServerName) string {
 	return x.hbck2("-s scheduleRecoveries", dead.String()) + "." + replaysWALs + reusedIDs +
 		" The master looks again at growing intervals, so restart it if it has waited for long."
 }
 
-// adviceByLog has the operator find out whether the master recovers the dead server of a region that it needs. It
-// returns "" if there is no such region.
-func (x *examination) adviceByLog() string {
+// adviceByLog advises checking in the master's log whether it is recovering the dead server of a region that it needs.
+// It returns "" if there is no such region.
+func (x *evaluation) adviceByLog() string {
 	if x.probes.Census == nil || x.isHBase1() {
 		return ""
 	}
@@ -212,7 +212,8 @@ func (x *examination) adviceByLog() string {
 	return ""
 }
 
-// regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. It counts more by table.
+// regionNames names up to two regions, such as "a1b2 of orders", optionally with their states. If there are more, it
+// counts them by table.
 func regionNames(regions []hbasemodel.ProbedRegion, state bool) string {
 	var names []string
 	if len(regions) > 2 {
@@ -223,17 +224,17 @@ func regionNames(regions []hbasemodel.ProbedRegion, state bool) string {
 		for _, table := range slices.Sorted(maps.Keys(byTable)) {
 			names = append(names, count(byTable[table], "region", "regions")+" of table "+table)
 		}
-		return some(names)
+		return listSome(names)
 	}
 	for i, r := range regions {
 		if names = append(names, r.Encoded+" of "+r.Table); state {
 			names[i] += " (" + r.State + ")"
 		}
 	}
-	return some(names)
+	return listSome(names)
 }
 
-func stuckRegions(x *examination) {
+func stuckRegions(x *evaluation) {
 	m := x.readyMaster()
 	if m == nil {
 		return
@@ -253,7 +254,7 @@ func stuckRegions(x *examination) {
 		}
 	}
 	if len(stuck) > 0 {
-		f.since, f.extent = stuck[0].Since, len(stuck)
+		f.since, f.affected = stuck[0].Since, len(stuck)
 		f.summary = fmt.Sprintf("%s been in transition for more than %s: %s",
 			count(len(stuck), "region has", "regions have"), ongoing(x.t.Transition), regionNames(stuck, true))
 		x.blameSettings(&f, stuck[0].Table)
@@ -264,7 +265,7 @@ func stuckRegions(x *examination) {
 // atRest reports whether a region that the master lists as in transition is neither opening nor closing. An open one
 // waits for its turn. Since HBASE-28158, the master also lists regions that need no server, if their last one is dead.
 // A5 reports a closed region that should be open.
-func (x *examination) atRest(r hbasemodel.ProbedRegion) bool {
+func (x *evaluation) atRest(r hbasemodel.ProbedRegion) bool {
 	switch r.State {
 	case payload.RegionOpen.String(), payload.RegionClosed.String(), payload.RegionSplit.String(),
 		payload.RegionMerged.String():
@@ -276,11 +277,11 @@ func (x *examination) atRest(r hbasemodel.ProbedRegion) bool {
 		})
 }
 
-func strayRegions(x *examination) {
+func strayRegions(x *evaluation) {
 	if x.readyMaster() == nil { // A1 reports the cause
 		return
 	}
-	x.readRegions("some regions")
+	x.needRegions("some regions")
 	byServer := map[payload.ServerName][]hbasemodel.ProbedRegion{}
 	for _, r := range x.probes.Strays {
 		if x.wants(r.Table, r.Server.String()) {
@@ -288,7 +289,7 @@ func strayRegions(x *examination) {
 		}
 	}
 	for server, regions := range byServer {
-		f := finding{subject: server.String(), merged: true, extent: len(regions)}
+		f := finding{subject: server.String(), merged: true, affected: len(regions)}
 		f.summary = fmt.Sprintf("%s recorded on the dead server %s: %s",
 			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil {
@@ -299,13 +300,13 @@ func strayRegions(x *examination) {
 	}
 }
 
-func disagreements(x *examination) {
+func disagreements(x *evaluation) {
 	m := x.readyMaster()
 	if m == nil {
 		return
 	}
 	for _, s := range m.Unlisted {
-		if r := x.servers[s]; r != nil && x.latest(s) == s { // R1 reports an earlier process
+		if r := x.servers[s]; r != nil && x.latestAt(s) == s { // R1 reports an earlier process
 			x.add(finding{
 				subject: s.String(), znodes: []string{r.Origin.Path},
 				summary: s.Address() + " has a znode, but the master does not count it as live",

@@ -13,12 +13,15 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// bounds are the rules about what comes close to a limit of ZooKeeper's.
+// This file has the rules about the quorum's limits, and the requests that hquorum has refused because of them (B1 to
+// B4).
+
+// bounds returns the rules about sizes and counts that approach one of ZooKeeper's limits.
 func bounds(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "B1", Name: "long-listing", Severity: Warning, outage: canCause,
-			When: figures("The names of a znode's children take more than %v of jute.maxbuffer. Above %v, this is "+
+			When: fillIn("The names of a znode's children take more than %v of jute.maxbuffer. Above %v, this is "+
 				"critical.", t.ListingWarning, t.ListingCritical),
 			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
 				"client drops the connection, tries again, and fails again. HMasters have failed to start because of a long list of regions in transition.",
@@ -26,11 +29,11 @@ func bounds(t Thresholds) []Rule {
 				"HBASE_OPTS. A ZooKeeper does not report its setting, so there, add " + textfmt.SilenceOption("B1") +
 				". Then find out why " +
 				"the znodes pile up. Do not delete replication queues or WAL tasks by hand: that can lose edits.",
-			look: &look{check: longListings},
+			check: &check{find: longListings},
 		},
 		{
 			ID: "B2", Name: "large-znode", Severity: Warning, outage: cannotCause,
-			When: figures("A znode holds more than %v KiB, or the paths of a session's ephemeral znodes take more "+
+			When: fillIn("A znode holds more than %v KiB, or the paths of a session's ephemeral znodes take more "+
 				"than %v of jute.maxbuffer.", t.ZnodeBytes>>10, t.EphemeralsShare),
 			Explanation: "A quorum holds all its data in memory and sends each change to every server. Clients cannot read or write data that is larger than jute.maxbuffer. The " +
 				"end of a session with very many ephemeral znodes is a single transaction, too.",
@@ -38,11 +41,11 @@ func bounds(t Thresholds) []Rule {
 				"Larger ones usually come from a program that uses the quorum to store data. Move that data " +
 				"elsewhere, or silence this check for the znode: " +
 				textfmt.FlagOrField("", "add ") + textfmt.SilenceOption("B2=PATH") + ".",
-			look: &look{check: largeZnodes},
+			check: &check{find: largeZnodes},
 		},
 		{
 			ID: "B3", Name: "many-watches-or-connections", Severity: Warning, outage: cannotCause,
-			When: figures("A session has more than %v watches, or the quorum more than %v. Or one host uses more "+
+			When: fillIn("A session has more than %v watches, or the quorum more than %v. Or one host uses more "+
 				"than %v of maxClientCnxns, or opens more than %v sessions a minute.",
 				t.SessionWatches, t.Watches, t.ConnectionShare, t.Openings),
 			Explanation: "Watches cost the quorum memory, and all watches of a znode fire at once. Up to HBase 2.4, every region server watches every other. The quorum refuses " +
@@ -50,23 +53,23 @@ func bounds(t Thresholds) []Rule {
 				"busy with sessions.",
 			Advice: "To see which clients these are, run `hquorum sessions` and `hquorum watches`. Let programs share one connection and close it. If many processes run on " +
 				"one host, raise maxClientCnxns.",
-			look: &look{check: manyWatches},
+			check: &check{find: manyWatches},
 		},
 		{
 			ID: "B4", Name: "request-refused", Severity: Warning, outage: canCause,
-			When: figures("A limit or a setting of hquorum has refused a request of a master or region server "+
+			When: fillIn("A limit or a setting of hquorum has refused a request of a master or region server "+
 				"within %v, or just before a server left that is still down.", rejectionAge),
 			Explanation: "HBase retries a refused request a few times at most, and then its server usually aborts. " +
 				"The next server that takes over the work sends the same request.",
 			Advice: "Change the setting that the message names, and restart hquorum's members one at a time. Then " +
 				"start the servers of HBase that have aborted.",
-			look: &look{needs: attempts, check: refusedRequests},
+			check: &check{needs: traffic, find: refusedRequests},
 		},
 	}
 }
 
-func longListings(x *examination) {
-	limit := x.buffer()
+func longListings(x *evaluation) {
+	limit := x.maxBuffer()
 	for _, l := range x.Snapshot.Sizes.Listings {
 		share := float64(l.Bytes) / float64(limit)
 		if share <= x.t.ListingWarning {
@@ -82,7 +85,7 @@ func longListings(x *examination) {
 	}
 }
 
-func largeZnodes(x *examination) {
+func largeZnodes(x *evaluation) {
 	for _, z := range x.Snapshot.Sizes.Largest {
 		if z.Bytes > x.t.ZnodeBytes {
 			x.add(finding{
@@ -99,9 +102,9 @@ func largeZnodes(x *examination) {
 		for _, path := range s.Ephemerals {
 			size += int64(len(path)) + 4
 		}
-		if share := float64(size) / float64(x.buffer()); share > x.t.EphemeralsShare {
+		if share := float64(size) / float64(x.maxBuffer()); share > x.t.EphemeralsShare {
 			x.add(finding{
-				subject: "session " + s.ID.String(), znodes: few(s.Ephemerals),
+				subject: "session " + s.ID.String(), znodes: capPaths(s.Ephemerals),
 				summary: fmt.Sprintf("The paths of the %d ephemeral znodes of session %s take %s, %.0f %% of "+
 					"jute.maxbuffer, in the transaction that ends it",
 					len(s.Ephemerals), s.ID, humanize.IBytes(uint64(size)), 100*share),
@@ -110,7 +113,7 @@ func largeZnodes(x *examination) {
 	}
 }
 
-func manyWatches(x *examination) {
+func manyWatches(x *evaluation) {
 	if !x.lacks(watches, "watches") {
 		for _, s := range x.Watches.BySession {
 			if s.Count > x.t.SessionWatches {
@@ -125,7 +128,7 @@ func manyWatches(x *examination) {
 		}
 	}
 	manyConnections(x)
-	if x.lacks(attempts, "new sessions") {
+	if x.lacks(traffic, "new sessions") {
 		return
 	}
 	for _, o := range x.Traffic.Openings {
@@ -138,16 +141,16 @@ func manyWatches(x *examination) {
 	}
 }
 
-// client says where a session is from, if that is known.
-func (x *examination) client(id hbasemodel.SessionID) string {
+// client describes a session's role and address, or returns "" if the address is not known.
+func (x *evaluation) client(id hbasemodel.SessionID) string {
 	if s := x.sessions[id]; s != nil && s.Address != "" {
 		return fmt.Sprintf(" (%s from %s)", cmp.Or(s.Role, hbasemodel.RoleClient), s.Address)
 	}
 	return ""
 }
 
-// manyConnections compares with the limit of each server.
-func manyConnections(x *examination) {
+// manyConnections compares each host's connections to each server of the quorum with maxClientCnxns.
+func manyConnections(x *evaluation) {
 	if x.lacks(sessions, "connections") {
 		return
 	}
@@ -180,14 +183,14 @@ func manyConnections(x *examination) {
 const rejectionAge = 10 * time.Minute
 
 // refusedRequests names the latest refused request of HBase's servers for each reason.
-func refusedRequests(x *examination) {
+func refusedRequests(x *evaluation) {
 	latest, senders := map[string]hbasemodel.Rejection{}, map[string][]string{}
 	for _, r := range x.Traffic.Rejections {
 		fatal := slices.ContainsFunc(x.down, func(l *hbasemodel.Leaver) bool { return leftAfter(l, r) })
 		if !fatal && !x.recent(r.Last, rejectionAge) {
 			continue
 		}
-		name := x.sender(r.Session)
+		name := x.serverOf(r.Session)
 		if name == "" || !x.wants(name) {
 			continue
 		}
@@ -204,7 +207,7 @@ func refusedRequests(x *examination) {
 			who += " and of " + count(len(all)-1, "other server", "other servers")
 		}
 		x.add(finding{
-			subject: reason, merged: true, extent: len(all),
+			subject: reason, merged: true, affected: len(all),
 			summary: fmt.Sprintf("hquorum refused a request of %s: %s", who, latest[reason].Why),
 			detail:  " To allow it, " + latest[reason].Remedy + ".",
 		})
@@ -218,7 +221,7 @@ func leftAfter(l *hbasemodel.Leaver, r hbasemodel.Rejection) bool {
 
 // refusalsExplainExits reports whether servers are down after refusals, and no other has aborted. The server whose work
 // they took over may have crashed.
-func refusalsExplainExits(x *examination, _, _ Anomaly) bool {
+func refusalsExplainExits(x *evaluation, _, _ Anomaly) bool {
 	refused := func(l *hbasemodel.Leaver) bool {
 		return slices.ContainsFunc(x.Traffic.Rejections, func(r hbasemodel.Rejection) bool { return leftAfter(l, r) })
 	}
@@ -226,8 +229,8 @@ func refusalsExplainExits(x *examination, _, _ Anomaly) bool {
 	return x.Traffic != nil && slices.ContainsFunc(x.down, refused) && !slices.ContainsFunc(x.down, other)
 }
 
-// sender returns the name of this cluster's server that has or had a session, or "".
-func (x *examination) sender(id hbasemodel.SessionID) string {
+// serverOf returns the name of this cluster's server that has or had a session, or "".
+func (x *evaluation) serverOf(id hbasemodel.SessionID) string {
 	if s := x.sessions[id]; s != nil && s.Cluster == x.parent && len(s.Servers) > 0 {
 		return s.Servers[0]
 	}

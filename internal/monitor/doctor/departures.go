@@ -10,15 +10,19 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file has the checks for servers that have left: servers that are down (R13, M9), sessions that expired together
+// (R5), and restart loops (R12). regionservers.go and masters.go declare these rules.
+
 // wantedDown returns the failed region servers for this run of a rule, the latest first.
-func (x *examination) wantedDown() []*hbasemodel.Leaver {
+func (x *evaluation) wantedDown() []*hbasemodel.Leaver {
 	return slices.DeleteFunc(slices.Clone(x.down), func(l *hbasemodel.Leaver) bool {
 		return !x.wants(l.Name, hostOf(l.Address))
 	})
 }
 
-// serversDown reports all failed region servers as one finding. An abort has a reason, so the first one leads.
-func serversDown(x *examination) {
+// serversDown reports all failed region servers as one finding. Its summary describes the first one that aborted, if
+// any, because an abort has a reason.
+func serversDown(x *evaluation) {
 	down := x.wantedDown()
 	if len(down) == 0 {
 		return
@@ -26,7 +30,7 @@ func serversDown(x *examination) {
 	slices.Reverse(down)
 	aborted := func(l *hbasemodel.Leaver) bool { return l.Exit == hbasemodel.ExitAborted }
 	lead := down[max(slices.IndexFunc(down, aborted), 0)]
-	f := finding{subject: x.path("rs"), merged: true, since: down[0].Left, extent: len(down)}
+	f := finding{subject: x.path("rs"), merged: true, since: down[0].Left, affected: len(down)}
 	var names []string
 	alike, fate := true, serverstate.Fate(lead)
 	for _, l := range down {
@@ -34,7 +38,7 @@ func serversDown(x *examination) {
 	}
 	who := "Region server " + names[0]
 	if len(down) > 1 {
-		who, f.detail = textfmt.Number(len(down))+" region servers", " They are "+some(names)+"."
+		who, f.detail = textfmt.Number(len(down))+" region servers", " They are "+listSome(names)+"."
 	}
 	if len(x.servers) == 0 && x.Snapshot.Cluster.Up {
 		f.severity = Critical
@@ -58,7 +62,7 @@ func serversDown(x *examination) {
 }
 
 // lastMaster reports a master that is down while no backup is left.
-func lastMaster(x *examination) {
+func lastMaster(x *evaluation) {
 	active := x.Snapshot.Masters.Active
 	if active == nil || len(x.masters) > 1 || !x.Snapshot.Cluster.HasHBase() {
 		return
@@ -79,7 +83,7 @@ func lastMaster(x *examination) {
 	x.add(f)
 }
 
-// earliestDeath returns from when on a server may have been dead. Its session can outlive it by minutes.
+// earliestDeath returns the earliest time at which a server may have died. Its session can outlive it by minutes.
 func earliestDeath(l *hbasemodel.Leaver) time.Time {
 	const restart = time.Minute // a quorum that restarts counts each timeout anew, and may start after the new master
 	switch {
@@ -91,8 +95,9 @@ func earliestDeath(l *hbasemodel.Leaver) time.Time {
 	return later(l.Left.Add(-millis(l.TimeoutMs)-restart), l.Since)
 }
 
-// wayOut completes the advice for a cluster without any server, if the quorum has other clusters.
-func (x *examination) wayOut() string {
+// abandonAdvice explains how to stop monitoring a cluster that has no server left. It returns "" unless the quorum has
+// other clusters.
+func (x *evaluation) abandonAdvice() string {
 	if len(x.masters)+len(x.servers) > 0 || len(x.Parents) < 2 {
 		return ""
 	}
@@ -117,31 +122,31 @@ const (
 		"first its masters, then its region servers."
 )
 
-func massExpiry(x *examination) {
-	mass := x.together(x.wantedDown())
+func massExpiry(x *evaluation) {
+	mass := x.expiredTogether(x.wantedDown())
 	all := len(x.Snapshot.RegionServers.Rows) + len(mass)
 	if len(mass) < x.t.MassCount && (len(mass) < 2 || float64(len(mass)) < x.t.MassShare*float64(all)) {
 		return
 	}
-	f := finding{subject: x.path("rs"), merged: true, since: mass[len(mass)-1].Left, extent: len(mass)}
+	f := finding{subject: x.path("rs"), merged: true, since: mass[len(mass)-1].Left, affected: len(mass)}
 	var names []string
 	var lost, others []serverstate.Placement
 	crashed, orphaned := true, true
 	for _, d := range mass {
 		crashed = crashed && d.Connection == hbasemodel.ConnectionEnded
 		orphaned = orphaned && d.Cause == hbasemodel.CauseShimDied
-		names, f.znodes = append(names, short(d.Name)), few(append(f.znodes, d.Path))
+		names, f.znodes = append(names, short(d.Name)), capPaths(append(f.znodes, d.Path))
 		lost = append(lost, serverstate.Placement{Host: d.Server.Host, Address: d.Address, Member: d.Keeper()})
 	}
 	for _, r := range x.Snapshot.RegionServers.Rows {
-		others = append(others, x.kin(r.Server))
+		others = append(others, x.placement(r.Server))
 	}
 	slices.Sort(names)
-	bonds, what := serverstate.FindSharedDomains(lost, others), "lost their sessions"
+	domains, what := serverstate.FindSharedDomains(lost, others), "lost their sessions"
 	if crashed { // a stall leaves connections open, or clients come back after it
 		what = "crashed"
 	}
-	who := bonds.Describe(len(mass), "region servers")
+	who := domains.Describe(len(mass), "region servers")
 	if known := x.Snapshot.Departures.Rows; len(known) >= hbasemodel.MostDepartures &&
 		known[len(known)-1] == mass[len(mass)-1] {
 		who = "at least " + count(len(mass), "region server", "region servers")
@@ -154,10 +159,10 @@ func massExpiry(x *examination) {
 	}
 	f.summary = fmt.Sprintf("%s %s within %s of each other", textfmt.Capitalize(who), what,
 		textfmt.Duration(max(mass[0].Left.Sub(f.since), millis(1))))
-	if len(bonds) == 0 { // otherwise what they share says more than a few names
-		f.summary += ": " + some(names)
+	if len(domains) == 0 { // otherwise the shared domain is more useful than a few names
+		f.summary += ": " + listSome(names)
 	}
-	switch suffered := x.othersSuffered(mass); {
+	switch suffered := x.describeOthers(mass); {
 	case crashed:
 		f.advice = checkKiller
 	case orphaned && len(others) == 0:
@@ -168,9 +173,9 @@ func massExpiry(x *examination) {
 		f.advice = checkQuorum
 	default:
 		f.detail += " The other servers kept their sessions."
-		if bonds.Has(serverstate.MemberDomain) && len(bonds) == 1 {
+		if domains.Has(serverstate.MemberDomain) && len(domains) == 1 {
 			f.advice = checkMember
-		} else if len(bonds) > 0 {
+		} else if len(domains) > 0 {
 			f.advice = checkShared
 		}
 	}
@@ -178,13 +183,13 @@ func massExpiry(x *examination) {
 }
 
 // timedOut reports whether a server's session expired recently.
-func (x *examination) timedOut(d *hbasemodel.Leaver) bool {
+func (x *evaluation) timedOut(d *hbasemodel.Leaver) bool {
 	return x.recent(d.Left, x.t.Recent) && (d.Cause == hbasemodel.CauseExpired || d.Cause == hbasemodel.CauseShimDied)
 }
 
-// together returns the largest set of the servers that expired within one session timeout for no known reason. Both
-// lists have the latest first.
-func (x *examination) together(down []*hbasemodel.Leaver) (mass []*hbasemodel.Leaver) {
+// expiredTogether returns the largest group of servers whose sessions expired within one session timeout, for no known
+// reason. Both lists have the latest first.
+func (x *evaluation) expiredTogether(down []*hbasemodel.Leaver) (mass []*hbasemodel.Leaver) {
 	expired := slices.DeleteFunc(slices.Clone(down), func(d *hbasemodel.Leaver) bool {
 		return !x.timedOut(d) || d.Exit == hbasemodel.ExitAborted
 	})
@@ -201,8 +206,8 @@ func (x *examination) together(down []*hbasemodel.Leaver) (mass []*hbasemodel.Le
 	return mass
 }
 
-// othersSuffered describes how the servers outside mass were affected. It returns "" if they were not.
-func (x *examination) othersSuffered(mass []*hbasemodel.Leaver) string {
+// describeOthers describes how the servers outside mass were affected. It returns "" if they were not.
+func (x *evaluation) describeOthers(mass []*hbasemodel.Leaver) string {
 	survivors := x.Snapshot.RegionServers.Rows
 	silent := 0
 	for _, r := range survivors {
@@ -223,27 +228,27 @@ func (x *examination) othersSuffered(mass []*hbasemodel.Leaver) string {
 	return ""
 }
 
-// loop is a pattern of restarts: so many lives in a row, each shorter than a limit.
-type loop struct {
+// loopPattern defines a restart loop: a number of process lifetimes in a row, each shorter than limit.
+type loopPattern struct {
 	lives int
 	limit time.Duration
 	// failures means that only crashes and aborts count. An operator may restart a server at this pace.
 	failures bool
 }
 
-var loops = []loop{{3, 2 * time.Minute, false}, {5, 10 * time.Minute, true}}
+var loopPatterns = []loopPattern{{3, 2 * time.Minute, false}, {5, 10 * time.Minute, true}}
 
-// streak is the latest short lives of the processes at one address.
+// streak is the latest series of short-lived processes at one address.
 type streak struct {
 	first, last *hbasemodel.Leaver
 	lives       int
 	longest     time.Duration // of the latest lives that make a loop
-	// complete means that an earlier life did not belong to it.
+	// complete means that the start of the series has been found.
 	complete bool
 }
 
 // streaks returns the streaks by address.
-func (x *examination) streaks(l loop) map[string]*streak {
+func (x *evaluation) streaks(l loopPattern) map[string]*streak {
 	all := map[string]*streak{}
 	for _, d := range x.Snapshot.Departures.Rows { // the newest first
 		if d.Server.Host == "" || !x.recent(d.Left, Memory) {
@@ -267,10 +272,10 @@ func (x *examination) streaks(l loop) map[string]*streak {
 	return all
 }
 
-// continues reports whether another death is to be expected. A loop is over when a process has clearly outlived the
+// continues reports whether another failure is to be expected. A loop is over when a process has clearly outlived the
 // ones before it, or when nobody starts another.
-func (x *examination) continues(s *streak) bool {
-	name, proof := x.latest(s.last.Server), s.longest*3/2+15*time.Second
+func (x *evaluation) continues(s *streak) bool {
+	name, proof := x.latestAt(s.last.Server), s.longest*3/2+15*time.Second
 	if r := x.servers[name]; r != nil {
 		return x.recent(r.Since, proof)
 	}
@@ -282,16 +287,16 @@ func (x *examination) continues(s *streak) bool {
 	return x.recent(s.last.Left, x.t.Recent)
 }
 
-func restartLoops(x *examination) {
+func restartLoops(x *evaluation) {
 	if !x.Snapshot.Cluster.HasHBase() {
 		return
 	}
-	for _, l := range loops { // the first finding for an address counts
+	for _, l := range loopPatterns { // the first finding for an address counts
 		for address, s := range x.streaks(l) {
 			if s.lives < l.lives || !x.continues(s) {
 				continue
 			}
-			f := finding{subject: address, about: []string{s.last.Name}, since: s.first.Left}
+			f := finding{subject: address, aliases: []string{s.last.Name}, since: s.first.Left}
 			f.summary = address + " restarts again and again"
 			f.detail = fmt.Sprintf(" It has left %d times in a row, lately within %s of its start. The last time: %s.",
 				s.lives, textfmt.Duration(s.longest), s.last.Explanation)

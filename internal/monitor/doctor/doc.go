@@ -1,25 +1,22 @@
-// Package doctor looks at an HBase cluster through its znodes and the answers of its
-// servers, and says what is wrong with it, why that matters, and what to do.
+// Package doctor inspects an HBase cluster through its znodes and the responses of its servers, and reports what is
+// wrong with it, why that matters, and what to do. Further rules cover the quorum itself.
 //
-// Rules lists what it looks for. A Input is all that is known of a cluster at one
-// moment; an Evaluator is shown one Input after the other and answers with a Report:
-// the anomalies, those that have not held for long enough yet, what it could not
-// examine because the quorum does not tell, and what became of it since the last
-// Case.
+// Rules lists what it looks for. An Input is all that is known about a cluster at one moment. An Evaluator takes one
+// Input after another, and returns a Report for each: the findings (of the public type Anomaly), those that have not
+// lasted long enough yet, the rules that could not be evaluated for lack of data, and what has changed since the
+// previous Input.
 //
-// It promises that
-//   - a rule is a pure function of the Input and of the Thresholds;
-//   - an anomaly keeps its identity, rule and subject, as long as it lasts, while
-//     its message may change;
-//   - a rule that cannot be examined says so, instead of finding nothing, and what it had
-//     found before stays, as Stale;
-//   - an anomaly that another one explains names that Cause, and has no advice of its own;
-//   - what a rule finds on more than three subjects is one anomaly, which lists them all;
-//   - secrets are not shown, since it never sees any.
+// It guarantees that
+//   - a rule is a pure function of the Input and the Thresholds;
+//   - a finding keeps its identity, which is its rule and subject, as long as it lasts, although its message may
+//     change;
+//   - a rule that cannot be evaluated reports that, instead of finding nothing, and its earlier findings stay, marked
+//     as Stale;
+//   - a finding that another one explains names that Cause, and has no advice of its own;
+//   - if a rule fires for more than three subjects, the result is one finding that lists them all;
+//   - it shows no secrets, because it never sees any.
 //
-// An Evaluator is for one cluster and for one goroutine at a time. Nothing here
-// starts a goroutine or reads a clock.
+// An Evaluator serves one cluster, and one goroutine at a time. Nothing here starts a goroutine or reads a clock.
 //
-// The truth is HBase: each rule's explanation names the class or the behaviour
-// that it leans on.
+// HBase's behaviour is the reference: each rule's explanation names the class or the behaviour that it relies on.
 package doctor

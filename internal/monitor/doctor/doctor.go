@@ -26,33 +26,32 @@ const (
 	Info     = doctor.Info
 )
 
-// Rule is one thing that should not be.
+// Rule describes one kind of fault, and how to detect it.
 type Rule struct {
-	// ID is short and stays, such as "M1"; Name says it in words, such as
-	// "master-znode-deleted-by-other".
+	// ID is short and stable, such as "M1". Name is descriptive, such as "master-znode-deleted-by-other".
 	ID   string
 	Name string
-	// Severity is that of most findings; some are milder or worse.
+	// Severity applies to most of the rule's findings. Some are milder or worse.
 	Severity Severity
-	// When says under which conditions the rule fires.
+	// When describes the conditions under which the rule fires.
 	When string
-	// Explanation says why it matters and what HBase does, Advice what to do.
+	// Explanation describes why it matters and what HBase does. Advice describes what to do.
 	Explanation string
 	Advice      string
 	// For is how long the condition must hold.
 	For time.Duration
 
 	outage causality
-	look   *look
+	check  *check
 }
 
-// causality says whether what a rule finds can cause an outage. Every rule must set it.
+// causality states whether a rule's findings can cause an outage. Every rule must set it.
 type causality int
 
 const (
 	// canCause means that it can make servers fail, or keep regions from serving.
 	canCause causality = iota + 1
-	// cannotCause means that it is a risk, a symptom, or the trouble of one client or feature.
+	// cannotCause means that it is a risk or a side effect, or affects only one client or feature.
 	cannotCause
 )
 
@@ -67,7 +66,7 @@ func AllRules() (all []doctor.Rule) {
 	return all
 }
 
-// Count gives the tally of anomalies.
+// Count counts findings by severity.
 func Count(anomalies []Anomaly) (t Tally) {
 	for _, a := range anomalies {
 		switch a.Severity {

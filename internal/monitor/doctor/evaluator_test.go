@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
-// One problem of 250 tables is raised once and cleared once, however it grows and shrinks.
-func TestFold(t *testing.T) {
+// One finding about 250 tables is raised once and cleared once, however it grows and shrinks.
+func TestFoldedFindingIsRaisedAndClearedOnce(t *testing.T) {
 	p := healthy(t)
 	set := func(from, to int, state payload.TableState) *Report {
 		for i := from; i < to; i++ {
@@ -120,7 +120,7 @@ func TestMassExpiryAfterARestore(t *testing.T) {
 }
 
 // The quorum of hbase.client.zookeeper.quorum has a persistent master, and no servers.
-func TestClientCopy(t *testing.T) {
+func TestClientCopyHasNoFindings(t *testing.T) {
 	p := newCluster(t)
 	p.write("hbaseid", payload.ClusterID{ID: "a"})
 	p.write("meta-region-server", payload.MetaRegionServer{Server: rs[0], State: payload.RegionOpen})
@@ -167,14 +167,14 @@ func TestResolvedProblemKeepsItsWorst(t *testing.T) {
 	for want, course := range map[string][][]finding{
 		"Bad. In all, there are 50 such cases.": {subjects(5), subjects(50), subjects(14), subjects(1)},
 
-		"many.":     {{{summary: "many", extent: 27}}, {{summary: "few", extent: 2}}},
-		"critical.": {{{summary: "critical", severity: Critical}}, {{summary: "milder", extent: 9}}},
+		"many.":     {{{summary: "many", affected: 27}}, {{summary: "few", affected: 2}}},
+		"critical.": {{{summary: "critical", severity: Critical}}, {{summary: "milder", affected: 9}}},
 		"longer.":   {{{summary: "long"}}, {{summary: "longer"}}},
 	} {
 		e := NewEvaluator(DefaultThresholds())
 		var cleared []Anomaly
 		for _, found := range append(course, nil) {
-			e.table = []Rule{{ID: "X", Severity: Warning, look: &look{check: func(x *examination) { x.found = found }}}}
+			e.rules = []Rule{{ID: "X", Severity: Warning, check: &check{find: func(x *evaluation) { x.found = found }}}}
 			cleared = append(cleared, e.Evaluate(&Input{Now: time.Now(), Snapshot: snapshot}).Cleared...)
 		}
 		if len(cleared) != 1 || cleared[0].Message != want {
@@ -183,7 +183,7 @@ func TestResolvedProblemKeepsItsWorst(t *testing.T) {
 	}
 }
 
-// A master that ends an outage is a backup for a moment, which must not become the story of the whole outage.
+// A master that ends an outage is a backup for a moment, which must not become the message for the whole outage.
 func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
 	q, model := sourcetest.NewQuorum(time.Now), hbasemodel.New(hbasemodel.Options{})
 	q.Cluster(1, 0)
@@ -215,7 +215,8 @@ func TestResolvedLossOfTheMajorityNamesWhoWasDown(t *testing.T) {
 	e := NewEvaluator(DefaultThresholds())
 	var cleared []Anomaly
 	for _, m := range []*membership.Membership{
-		quorum(membership.Away, "is slow"), quorum(membership.Down, "is dead"), quorum(membership.Away, "is starting"), {},
+		quorum(membership.Away, "is slow"), quorum(membership.Down, "is dead"),
+		quorum(membership.Away, "is starting"), {},
 	} {
 		cleared = append(cleared, e.Evaluate(&Input{Now: time.Now(), Members: m}).Cleared...)
 	}

@@ -13,8 +13,8 @@ import (
 // faults returns the rules for region servers that answer, but fail their clients.
 func faults() []Rule {
 	needsCounters := " This needs " + textfmt.CountersOption() + "."
-	check := func(kinds ...hbasemodel.FaultKind) *look {
-		return &look{needs: probes, repaired: true, check: func(x *examination) { x.reportFaults(kinds) }}
+	checkFor := func(kinds ...hbasemodel.FaultKind) *check {
+		return &check{needs: probes, ifRunning: true, find: func(x *evaluation) { x.reportFaults(kinds) }}
 	}
 	return []Rule{
 		{
@@ -25,7 +25,7 @@ func faults() []Rule {
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks.",
-			look: check(hbasemodel.ReadsFail, hbasemodel.ScansBreak, hbasemodel.BadFile),
+			check: checkFor(hbasemodel.ReadsFail, hbasemodel.ScansBreak, hbasemodel.BadFile),
 		},
 		{
 			ID: "C7", Name: "writes-rejected", Severity: Warning, outage: cannotCause,
@@ -35,7 +35,7 @@ func faults() []Rule {
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
 				"the region. Flushes wait for compactions, so check that these are turned on and keep up.",
-			look: check(hbasemodel.TooBusy, hbasemodel.OverQuota),
+			check: checkFor(hbasemodel.TooBusy, hbasemodel.OverQuota),
 		},
 		{
 			ID: "C8", Name: "scans-wait", Severity: Warning, outage: cannotCause,
@@ -43,7 +43,7 @@ func faults() []Rule {
 			Explanation: "The handlers that the server reserves for scans are all busy. Gets and puts have their own.",
 			Advice: "Find the job among the RPC tasks in the server's web UI, and let it run fewer scans at once. " +
 				"Or raise hbase.ipc.server.callqueue.scan.ratio.",
-			look: check(hbasemodel.ScansWait),
+			check: checkFor(hbasemodel.ScansWait),
 		},
 		{
 			ID: "C9", Name: "calls-fail", Severity: Info, outage: cannotCause,
@@ -52,7 +52,7 @@ func faults() []Rule {
 				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
 			Advice: "Look in your clients' logs. The server logs each failed call if you set " +
 				"org.apache.hadoop.hbase.ipc.RpcServer to DEBUG.",
-			look: check(hbasemodel.CallsFail),
+			check: checkFor(hbasemodel.CallsFail),
 		},
 		{
 			ID: "C10", Name: "server-slow", Severity: Warning, outage: canCause,
@@ -62,13 +62,13 @@ func faults() []Rule {
 				"Clients probably wait just as long.",
 			Advice: "Search the server's log for \"Detected pause\" and \"responseTooSlow\", and check its heap and " +
 				"swap. If all servers are slow, check HDFS, and hquorum's own machine and network.",
-			look: check(hbasemodel.CallsSlow),
+			check: checkFor(hbasemodel.CallsSlow),
 		},
 	}
 }
 
 // reportFaults makes one finding for each kind and table.
-func (x *examination) reportFaults(kinds []hbasemodel.FaultKind) {
+func (x *evaluation) reportFaults(kinds []hbasemodel.FaultKind) {
 	groups, perServer := map[string][]hbasemodel.ServerFault{}, map[payload.ServerName]int{}
 	for _, f := range x.probes.Faults {
 		perServer[f.Server]++
@@ -76,19 +76,19 @@ func (x *examination) reportFaults(kinds []hbasemodel.FaultKind) {
 	for _, f := range x.probes.Faults {
 		subject := cmp.Or(f.Table, string(f.Kind))
 		explained := f.Kind == hbasemodel.CallsFail && perServer[f.Server] > 1
-		if slices.Contains(kinds, f.Kind) && !explained && x.lives(f.Server) &&
+		if slices.Contains(kinds, f.Kind) && !explained && x.isLive(f.Server) &&
 			x.wants(f.Server.String(), subject) {
 			groups[subject] = append(groups[subject], f)
 		}
 	}
 	for subject, group := range groups {
 		found := describeFaults(group)
-		found.subject, found.merged, found.extent = subject, true, len(group)
+		found.subject, found.merged, found.affected = subject, true, len(group)
 		x.add(found)
 	}
 }
 
-// describeFaults words faults of one kind and table.
+// describeFaults returns the finding for faults of one kind and table.
 func describeFaults(group []hbasemodel.ServerFault) finding {
 	first := slices.MinFunc(group, func(a, b hbasemodel.ServerFault) int { return a.Since.Compare(b.Since) })
 	f, where := finding{since: first.Since}, first.Server.Address()
@@ -97,7 +97,7 @@ func describeFaults(group []hbasemodel.ServerFault) finding {
 		for _, fault := range group {
 			servers = append(servers, fault.Server.Address())
 		}
-		where, f.detail = count(len(group), "server", "servers"), " They are "+some(servers)+"."
+		where, f.detail = count(len(group), "server", "servers"), " They are "+listSome(servers)+"."
 	}
 	switch first.Kind {
 	case hbasemodel.ReadsFail:

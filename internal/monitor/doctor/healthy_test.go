@@ -37,8 +37,8 @@ func recorded(t *testing.T, version string) *cluster {
 	return p
 }
 
-// No rule fires on a healthy cluster of any version, however long one looks.
-func TestHealthy(t *testing.T) {
+// No rule fires on a healthy cluster of any version, however much time passes.
+func TestHealthyClustersHaveNoFindings(t *testing.T) {
 	for _, version := range []string{"1.7.2", "2.2.3", "2.4.18", "2.6.4", "3.0.0-alpha-4"} {
 		for _, untold := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s untold %v", version, untold), func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestHealthy(t *testing.T) {
 					report := p.examine()
 					for _, a := range append(report.Anomalies, report.Pending...) {
 						if a.Rule == "P6" && len(p.look().Snapshot.Replication.Peers.Rows) > 0 {
-							continue // to know for whoever has peers
+							continue // a notice for every cluster that has peers
 						}
 						if a.Rule == "L3" && version < "2.6" {
 							continue // these were recorded with the balancer off
@@ -77,8 +77,8 @@ func TestHealthy(t *testing.T) {
 	}
 }
 
-// What looks like an ailment and is none.
-func TestNothingWrong(t *testing.T) {
+// These situations resemble faults, but are normal.
+func TestHarmlessLookalikesRaiseNoFinding(t *testing.T) {
 	for _, c := range []struct {
 		rule, how string
 		cause     func(*cluster)
@@ -109,7 +109,9 @@ func TestNothingWrong(t *testing.T) {
 			p.leave("master", hbasemodel.CauseClosed, 0)
 		}},
 		{"M3", "a master on the quorum's machine", func(p *cluster) { p.addresses[activeSession] = "127.0.0.1:1" }},
-		{"M3", "a master that also has an address of IPv6", func(p *cluster) { p.addresses[activeSession] = "[2001:db8::1]:1" }},
+		{"M3", "a master that also has an address of IPv6", func(p *cluster) {
+			p.addresses[activeSession] = "[2001:db8::1]:1"
+		}},
 		{"R4", "a region server that is named by its address of IPv6", func(p *cluster) {
 			p.serve(payload.ServerName{Host: "2001:db8::50", Port: 1, StartCode: 1}, 50, version)
 			p.addresses[50] = "10.0.0.50:1"
@@ -140,8 +142,11 @@ func TestNothingWrong(t *testing.T) {
 		{"R1", "it is restarted after kill -9, and the old session expires", restarted},
 		{"R6", "it is restarted after kill -9, and the old session expires", restarted},
 		{"M7", "a backup is restarted after kill -9, and the old session expires", func(p *cluster) {
-			p.changes[backupSession] = func(s *hbasemodel.Session) { s.Heard, s.Connected = start.Add(time.Hour), false }
-			p.join("backup-masters/10.0.0.102,16000,2000", payload.ServerName{Host: backup.Host, Port: 16000, StartCode: 2000}, 202)
+			p.changes[backupSession] = func(s *hbasemodel.Session) {
+				s.Heard, s.Connected = start.Add(time.Hour), false
+			}
+			p.join("backup-masters/10.0.0.102,16000,2000",
+				payload.ServerName{Host: backup.Host, Port: 16000, StartCode: 2000}, 202)
 			p.expire("backup-masters/" + backup.String())
 		}},
 		{"R2", "it withdraws", func(p *cluster) { p.leave("rs/"+rs[2].String(), hbasemodel.CauseWithdrawn, 0) }},
@@ -182,7 +187,9 @@ func TestNothingWrong(t *testing.T) {
 		{"P3", "the WAL that is written", func(p *cluster) { p.queue(rs[1], "1", 1) }},
 		{"B3", "connections from many hosts", func(p *cluster) {
 			for i := range 49 {
-				p.others = append(p.others, hbasemodel.Session{ID: hbasemodel.SessionID(1000 + i), Address: fmt.Sprintf("10.0.9.%d:1", i), Connected: true})
+				p.others = append(p.others, hbasemodel.Session{
+					ID: hbasemodel.SessionID(1000 + i), Address: fmt.Sprintf("10.0.9.%d:1", i), Connected: true,
+				})
 			}
 		}},
 		{"Z1", "a leader is elected below another znode", func(p *cluster) {
@@ -208,14 +215,14 @@ func TestNothingWrong(t *testing.T) {
 	}
 }
 
-// restarted is a region server that dies, and whose successor comes at once.
+// restarted kills a region server, and starts its successor at once.
 func restarted(p *cluster) {
 	p.changes[3] = func(s *hbasemodel.Session) { s.Heard, s.Connected = start.Add(time.Hour), false }
 	p.serve(payload.ServerName{Host: rs[2].Host, Port: rs[2].Port, StartCode: 2000}, 203, version)
 	p.expire("rs/" + rs[2].String())
 }
 
-// expire looks at a cluster until a session of 90 s has expired, and takes its znode away.
+// expire evaluates a cluster until a session of 90 s has expired, and then removes its znode.
 func (p *cluster) expire(rel string) {
 	p.t.Helper()
 	for range 9 {
@@ -228,7 +235,7 @@ func (p *cluster) expire(rel string) {
 }
 
 // An orderly shutdown leaves things as they are, and the next start takes its time.
-func TestShutdown(t *testing.T) {
+func TestShutdownAndRestartRaiseNoFalseAlarm(t *testing.T) {
 	p := healthy(t)
 	p.peer()
 	p.queue(rs[1], "1", 2)
@@ -270,8 +277,8 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// Masters and region servers of Go programs are healthy without what HBase's masters make.
-func TestGoPrograms(t *testing.T) {
+// Masters and region servers written in Go are healthy without the znodes that HBase's masters create.
+func TestClusterOfGoProgramsIsHealthy(t *testing.T) {
 	p := newCluster(t)
 	p.put("", nil)
 	p.put("backup-masters", []byte{})

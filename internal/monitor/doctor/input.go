@@ -13,22 +13,25 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// Input is all that is known of one cluster, or of the quorum itself, at one moment.
+// This file has what a rule works with: the Input, the evaluation that wraps it with indexes and helpers, and the
+// finding that a rule yields. A rule that lacks a fact, or whose znodes are hidden by ACLs, is reported as not
+// evaluated.
+
+// Input is all that is known about one cluster, or about the quorum itself, at one moment.
 type Input struct {
 	Now      time.Time
 	Snapshot *hbasemodel.Snapshot
-	// Members makes this a case of the quorum itself, to which MemberRules apply. It then uses only Now, Silence and
-	// Traffic.
+	// If Members is set, the Input describes the quorum itself, and MemberRules apply. Only Now, Silence and Traffic
+	// are then used besides it.
 	Members *membership.Membership
-	// Events are the cluster's, those that Remembers says yes to, of the last
-	// Memory.
+	// Events are the cluster's events for which Remembers is true, and which are no older than Memory.
 	Events []hbasemodel.Event
-	// Parents are those of all clusters of the quorum.
+	// Parents are the parent znodes of all clusters of the quorum.
 	Parents []string
 	About   hbasemodel.About
 
-	// Sessions, Watches and Traffic are what the quorum said at Asked, nil where it
-	// did not; Untold says why. Of the sessions the roles are filled in.
+	// Sessions, Watches and Traffic were polled from the quorum at the time Asked. Each is nil if it is not known, and
+	// Untold then has the reason. The sessions have their roles filled in.
 	Sessions []*hbasemodel.Session
 	Watches  *hbasemodel.Watches
 	Traffic  *hbasemodel.Traffic
@@ -40,41 +43,41 @@ type Input struct {
 	Restore func(zxid int64) string
 }
 
-// Untold says why something is not known.
+// Untold has the reasons why parts of an Input are missing.
 type Untold struct {
 	Sessions, Watches, Traffic string
-	// Probes says why the Snapshot has none. The default is that the checks are turned off.
+	// Probes is why the Snapshot has no probe results. The default reason is that the checks are turned off.
 	Probes string
 }
 
-// Memory is how far back a Input's events go.
+// Memory is how far back an Input's events go.
 const Memory = time.Hour
 
-// Remembers says whether rules look at events of that kind.
+// Remembers reports whether any rule uses events of that kind.
 func Remembers(kind hbasemodel.EventKind) bool { return kind == hbasemodel.ClusterIDChanged }
 
-// fact is something that not every quorum tells, or several of them.
+// fact is a bit set of the kinds of data that a rule may need, and that are not always available.
 type fact uint16
 
 const (
 	sessions fact = 1 << iota
 	watches
-	attempts
+	traffic
 	departures
 	probes
-	// These are parts of the probes. A rule that misses one calls without.
+	// These are parts of the probes. A rule that lacks one adds it to evaluation.lacked.
 	masterAnswer
 	procedureList
-	census
+	regionCounts
 	metaRows
 	writeProgress
 	// readable stands for the znodes that ACLs can hide.
 	readable
 )
 
-var facts = []fact{sessions, watches, attempts, departures, probes}
+var facts = []fact{sessions, watches, traffic, departures, probes}
 
-// missing gives why a fact is not known, empty if it is.
+// missing returns why a fact is not known, or "" if it is known.
 func (c *Input) missing(f fact) string {
 	var why string
 	known := false
@@ -83,7 +86,7 @@ func (c *Input) missing(f fact) string {
 		known, why = c.Sessions != nil, c.Untold.Sessions
 	case watches:
 		known, why = c.Watches != nil, c.Untold.Watches
-	case attempts:
+	case traffic:
 		known, why = c.Traffic != nil, c.Untold.Traffic
 	case probes:
 		if c.Members != nil || c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
@@ -102,7 +105,7 @@ func (c *Input) missing(f fact) string {
 	return cmp.Or(why, "the quorum has not been asked yet")
 }
 
-// unknown gives all facts that are not known.
+// unknown returns all facts that are not known.
 func (c *Input) unknown() (all fact) {
 	for _, f := range facts {
 		if c.missing(f) != "" {
@@ -112,8 +115,8 @@ func (c *Input) unknown() (all fact) {
 	return all
 }
 
-// examination is a Input with what several rules look up in it.
-type examination struct {
+// evaluation is an Input with the indexes that several rules share, and the state of the rule that is running.
+type evaluation struct {
 	*Input
 	t        Thresholds
 	parent   string
@@ -121,61 +124,62 @@ type examination struct {
 	sessions map[hbasemodel.SessionID]*hbasemodel.Session
 	servers  map[payload.ServerName]*hbasemodel.RegionServer
 	masters  []*hbasemodel.Master // the active one first, if there is one
-	// down are the region servers that have failed and are still missed, the latest first.
+	// down are the region servers that have failed and are still expected back, the latest first.
 	down []*hbasemodel.Leaver
-	// byAddress and spans are filled when they are first needed.
+	// byAddress and multiHost are computed on first use.
 	byAddress map[string]payload.ServerName
-	spans     *bool
-	// found and skipped are what the rule at work has said, lacked is what it has asked
-	// for in vain.
+	multiHost *bool
+	// found and skipped are the results of the current rule, and lacked has the facts that it needed and did not get.
+	// Evaluator.apply resets all three.
 	found   []finding
 	skipped []NotExamined
 	lacked  fact
-	// silence is that of the rule at work. muted means that it now looks for what is silenced.
-	silence SilencedNames
-	muted   bool
-	// unmatched are the names of silence that have matched nothing so far.
+	// silence has the names for which the current rule is silenced. forSilenced is set during its second run, which
+	// looks for exactly those.
+	silence     SilencedNames
+	forSilenced bool
+	// unmatched are the names in silence that have matched nothing so far.
 	unmatched SilencedNames
 }
 
-// finding is what a rule says of one subject.
+// finding is what a rule has found about one subject.
 type finding struct {
-	// extent is how many things the message counts, if that can change while the problem lasts.
-	extent int
+	// affected is how many things the message counts, if that can change while the finding lasts.
+	affected int
 
 	subject string
-	// about are further servers and tables for which the finding can be silenced. merged means that it covers many, of
-	// which the rule has left out those that the examination does not want.
-	about  []string
-	merged bool
+	// aliases are further servers and tables by which the finding can be silenced. merged means that the finding covers
+	// many subjects, and that the rule has already filtered them with evaluation.wants.
+	aliases []string
+	merged  bool
 	// summary is the first sentence, without its period. Each sentence of detail begins with a space.
 	summary, detail string
-	// together replaces the rule's, if all its findings have the same.
-	together string
-	// since is when it began, the zero time for when it is first seen.
+	// groupText replaces check.groupText if all findings of the rule have the same one.
+	groupText string
+	// since is when the condition began. The zero time means when it was first seen.
 	since time.Time
-	// severity and hold are the rule's if they are zero.
+	// severity and hold override the rule's Severity and For, unless they are zero.
 	severity Severity
 	hold     time.Duration
-	// early is its severity until it has held. Without one it is pending until then.
+	// early is the severity until the finding has lasted for hold. If it is empty, the finding is pending until then.
 	early Severity
-	// stale means that it is carried over from an earlier examination.
+	// stale means that the finding is carried over from an earlier evaluation.
 	stale bool
 	// advice replaces the rule's, unless it is empty.
 	advice string
 	znodes []string
 }
 
-// paths returns the znodes of a finding. What the master has reported has none.
+// paths returns the znodes of a finding, without empty paths. Data that the master has reported has no znode.
 func (f *finding) paths() []string {
 	return slices.DeleteFunc(slices.Clone(f.znodes), func(path string) bool { return path == "" })
 }
 
-func newExamination(c *Input, t Thresholds) *examination {
+func newEvaluation(c *Input, t Thresholds) *evaluation {
 	if c.Members != nil {
-		return &examination{Input: c, t: t}
+		return &evaluation{Input: c, t: t}
 	}
-	x := &examination{
+	x := &evaluation{
 		Input: c, t: t, parent: c.Snapshot.Cluster.Parent, probes: cmp.Or(c.Snapshot.Probes, &hbasemodel.Probes{}),
 		sessions: make(map[hbasemodel.SessionID]*hbasemodel.Session, len(c.Sessions)),
 		servers:  make(map[payload.ServerName]*hbasemodel.RegionServer, len(c.Snapshot.RegionServers.Rows)),
@@ -195,54 +199,53 @@ func newExamination(c *Input, t Thresholds) *examination {
 	return x
 }
 
-func (x *examination) add(f finding) {
-	if f.merged || x.wants(append(f.about, f.subject)...) {
+func (x *evaluation) add(f finding) {
+	if f.merged || x.wants(append(f.aliases, f.subject)...) {
 		x.found = append(x.found, f)
 	}
 }
 
-// wants reports whether something with these names belongs to this run of the rule. A rule with a silence runs twice:
-// for what counts, and for what is silenced.
-func (x *examination) wants(names ...string) bool {
+// wants reports whether a subject with these names belongs to this run of the rule. A rule with a silence runs twice:
+// once for the findings that count, and once for the silenced ones.
+func (x *evaluation) wants(names ...string) bool {
 	for _, subject := range names {
 		x.unmatched = slices.DeleteFunc(x.unmatched, func(name string) bool { return SilenceMatches(name, subject) })
 	}
-	return slices.ContainsFunc(names, x.silence.Has) == x.muted
+	return slices.ContainsFunc(names, x.silence.Has) == x.forSilenced
 }
 
-// without notes that the rule at work has to do without a fact, if that is absent.
-func (x *examination) without(f fact, absent bool) {
+// markLacking notes that the current rule lacks a fact, if absent is true.
+func (x *evaluation) markLacking(f fact, absent bool) {
 	if absent {
 		x.lacked |= f
 	}
 }
 
-// lacks says whether a fact is not known, and that this part of the rule could not be
-// examined then.
-func (x *examination) lacks(f fact, part string) bool {
+// lacks reports whether a fact is missing. If so, it also notes that this part of the rule could not be evaluated.
+func (x *evaluation) lacks(f fact, part string) bool {
 	reason := x.missing(f)
-	x.without(f, reason != "")
+	x.markLacking(f, reason != "")
 	x.skip(part, reason)
 	return reason != ""
 }
 
-// skip says that a part of the rule could not be examined, all of it if part is
-// empty.
-func (x *examination) skip(part, reason string) {
+// skip notes that a part of the rule could not be evaluated, or the whole rule if part is empty. It does nothing if
+// reason is empty.
+func (x *evaluation) skip(part, reason string) {
 	if reason != "" {
 		x.skipped = append(x.skipped, NotExamined{Part: part, Reason: reason})
 	}
 }
 
-// recent says whether something happened less than d ago.
-func (x *examination) recent(at time.Time, d time.Duration) bool { return x.Now.Sub(at) < d }
+// recent reports whether something happened less than d ago.
+func (x *evaluation) recent(at time.Time, d time.Duration) bool { return x.Now.Sub(at) < d }
 
-// path gives the path of a znode of the cluster.
-func (x *examination) path(rel string) string { return strings.TrimSuffix(x.parent, "/") + "/" + rel }
+// path returns the full path of a znode below the cluster's parent.
+func (x *evaluation) path(rel string) string { return strings.TrimSuffix(x.parent, "/") + "/" + rel }
 
-// living gives a session that is there and whose connection is not known to be
-// gone. A shim knows the connections of its own clients only.
-func (x *examination) living(id hbasemodel.SessionID) *hbasemodel.Session {
+// liveSession returns a session, or nil if it has ended or is known to be disconnected. An hquorum server knows the
+// connections of only its own clients.
+func (x *evaluation) liveSession(id hbasemodel.SessionID) *hbasemodel.Session {
 	s := x.sessions[id]
 	if s == nil || s.Told() && !s.Connected {
 		return nil
@@ -250,9 +253,9 @@ func (x *examination) living(id hbasemodel.SessionID) *hbasemodel.Session {
 	return s
 }
 
-// lingers gives how long a process may be dead before its session ends, and its znodes with it. It
-// is 0 for one that is known to be connected, and so to run.
-func (x *examination) lingers(id hbasemodel.SessionID) time.Duration {
+// expiryDelay returns how long a session and its znodes can outlive a dead process. It is 0 if the session is known to
+// be connected, because its process then runs.
+func (x *evaluation) expiryDelay(id hbasemodel.SessionID) time.Duration {
 	s := x.sessions[id]
 	switch {
 	case s == nil:
@@ -263,18 +266,18 @@ func (x *examination) lingers(id hbasemodel.SessionID) time.Duration {
 	return millis(s.TimeoutMs) + x.t.NoOwner
 }
 
-// replaced says that a later process runs at the address of each of these servers.
-func (x *examination) replaced(names []string) bool {
+// replaced reports whether a later process runs at the address of each of these servers.
+func (x *evaluation) replaced(names []string) bool {
 	for _, name := range names {
-		if s, err := payload.ParseServerName(name); err != nil || x.latest(s).StartCode <= s.StartCode {
+		if s, err := payload.ParseServerName(name); err != nil || x.latestAt(s).StartCode <= s.StartCode {
 			return false
 		}
 	}
 	return len(names) > 0
 }
 
-// listed returns the live masters and region servers whose names are known.
-func (x *examination) listed() []payload.ServerName {
+// liveServers returns the live masters and region servers whose names are known.
+func (x *evaluation) liveServers() []payload.ServerName {
 	all := make([]payload.ServerName, 0, len(x.masters)+len(x.servers))
 	for _, m := range x.masters {
 		all = append(all, m.Server)
@@ -285,12 +288,12 @@ func (x *examination) listed() []payload.ServerName {
 	return slices.DeleteFunc(all, func(s payload.ServerName) bool { return s.Host == "" })
 }
 
-// latest returns the latest live process at the address of a server, the zero value if there is none.
-func (x *examination) latest(at payload.ServerName) payload.ServerName {
+// latestAt returns the latest live process at the address of a server, or the zero value if there is none.
+func (x *evaluation) latestAt(at payload.ServerName) payload.ServerName {
 	key := func(s payload.ServerName) string { return strings.ToLower(s.Address()) }
 	if x.byAddress == nil {
 		x.byAddress = make(map[string]payload.ServerName, len(x.servers))
-		for _, s := range x.listed() {
+		for _, s := range x.liveServers() {
 			if s.StartCode > x.byAddress[key(s)].StartCode {
 				x.byAddress[key(s)] = s
 			}
@@ -299,14 +302,14 @@ func (x *examination) latest(at payload.ServerName) payload.ServerName {
 	return x.byAddress[key(at)]
 }
 
-// runs says that HBase has been neither shut down nor deleted.
-func (x *examination) runs() bool {
+// hbaseRuns reports whether HBase has been neither shut down nor deleted.
+func (x *evaluation) hbaseRuns() bool {
 	c := x.Snapshot.Cluster
 	return c.Up || !c.HasHBase() && !c.Deleted()
 }
 
-// starts says that the cluster came up a short while ago, and may not be ready yet.
-func (x *examination) starts() bool {
+// justStarted reports whether the cluster came up a short while ago, and may not be ready yet.
+func (x *evaluation) justStarted() bool {
 	since := x.Snapshot.Cluster.UpSince
 	if a := x.Snapshot.Masters.Active; a != nil && x.Snapshot.Cluster.Up && since.IsZero() { // ACLs hide the time
 		since = a.Since
@@ -314,15 +317,16 @@ func (x *examination) starts() bool {
 	return x.recent(since, x.t.Starting)
 }
 
-// lives says whether a process of that name is in office, waits for it or serves.
-func (x *examination) lives(s payload.ServerName) bool {
-	return x.servers[s] != nil || slices.ContainsFunc(x.masters, func(m *hbasemodel.Master) bool { return m.Server == s })
+// isLive reports whether a process is registered as the active master, a backup master or a region server.
+func (x *evaluation) isLive(s payload.ServerName) bool {
+	return x.servers[s] != nil ||
+		slices.ContainsFunc(x.masters, func(m *hbasemodel.Master) bool { return m.Server == s })
 }
 
-// elsewhere says that a session's client is on another host than the server that
-// it claims to be. It is false where that stays open: a name may stand for any
-// address, and a host may have one of IPv4, one of IPv6, and those of loopback.
-func elsewhere(s *hbasemodel.Session, server payload.ServerName) bool {
+// fromOtherHost reports whether a session's client is on another host than the server that it claims to be. It is false
+// if that is uncertain: a name may resolve to any address, and a host may have an IPv4 address, an IPv6 address and
+// loopback addresses.
+func fromOtherHost(s *hbasemodel.Session, server payload.ServerName) bool {
 	if s == nil {
 		return false
 	}
@@ -341,7 +345,7 @@ func elsewhere(s *hbasemodel.Session, server payload.ServerName) bool {
 	return true
 }
 
-// hostOf gives the host of host:port.
+// hostOf returns the host of host:port.
 func hostOf(address string) string {
 	if i := strings.LastIndexByte(address, ':'); i >= 0 && (strings.Count(address, ":") == 1 || address[0] == '[') {
 		address = address[:i]
@@ -349,21 +353,22 @@ func hostOf(address string) string {
 	return strings.Trim(address, "[]")
 }
 
-// buffer is jute.maxbuffer in bytes. The clients are assumed to have the quorum's setting.
-func (x *examination) buffer() int64 { return int64(cmp.Or(x.About.MaxBuffer, x.t.Buffer)) }
+// maxBuffer returns jute.maxbuffer in bytes. The clients are assumed to have the quorum's setting.
+func (x *evaluation) maxBuffer() int64 { return int64(cmp.Or(x.About.MaxBuffer, x.t.Buffer)) }
 
-// skipHidden skips a rule if ACLs hide znodes that it reads, so that it cannot take them for missing or empty.
-func (x *examination) skipHidden(rule string) {
+// skipHidden skips a rule if ACLs hide znodes that it reads, so that the rule cannot mistake them for missing or empty
+// ones.
+func (x *evaluation) skipHidden(rule string) {
 	if x.Members != nil || len(x.Snapshot.Cluster.Hidden) == 0 {
 		return
 	}
 	if x.readsHidden(rule) {
-		x.without(readable, true)
+		x.markLacking(readable, true)
 		x.skip("", serverstate.Unread(x.Snapshot.Cluster))
 	}
 }
 
-func (x *examination) readsHidden(rule string) bool {
+func (x *evaluation) readsHidden(rule string) bool {
 	s := x.Snapshot
 	servers, queues := s.RegionServers.Keeping.Hidden, s.Replication.Queues.Keeping.Hidden
 	switch rule {

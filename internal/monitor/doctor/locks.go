@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// locks are the rules about what holds others back.
+// locks returns the rules about locks and switches that block other work.
 func locks(t Thresholds) []Rule {
 	return []Rule{
 		{
@@ -16,17 +16,17 @@ func locks(t Thresholds) []Rule {
 				"ends, the master does not balance, normalize or clean up anything.",
 			Advice: "Wait for the tool to end. Its znode disappears with its session. `hquorum sessions --role tool` " +
 				"shows where it runs.",
-			look: &look{check: maintained},
+			check: &check{find: maintenanceLocks},
 		},
 		{
 			ID: "L2", Name: "table-lock-held", Severity: Warning, For: t.TableLock, outage: cannotCause,
-			When: figures("A live server has held a table's lock for %v, or a dead one for %v.",
+			When: fillIn("A live server has held a table's lock for %v, or a dead one for %v.",
 				t.TableLock, t.DeadWorker),
 			Explanation: "A table of an HBase 1 cluster has been locked for a long time, or by a dead server. Until " +
 				"the lock is released, nobody can change the table.",
 			Advice: "If the owner is alive, look in its log for what it does with the table. If not, the lock " +
 				"disappears with the owner's session. `hbase hbck` reports locks that have expired.",
-			look: &look{repaired: true, check: heldLocks},
+			check: &check{ifRunning: true, find: heldLocks},
 		},
 		{
 			ID: "L3", Name: "balancer-off", Severity: Info, outage: cannotCause,
@@ -34,12 +34,12 @@ func locks(t Thresholds) []Rule {
 			Explanation: "Without the balancer, a region server that starts gets no regions, and the others carry " +
 				"its load. graceful_stop.sh turns the balancer off, and may leave it so.",
 			Advice: "When the maintenance is over, run `balance_switch true` in `hbase shell`.",
-			look:   &look{repaired: true, check: balancerOff},
+			check:  &check{ifRunning: true, find: balancerOff},
 		},
 	}
 }
 
-func maintained(x *examination) {
+func maintenanceLocks(x *evaluation) {
 	for _, m := range x.Snapshot.Maintenance.Rows {
 		x.add(finding{
 			subject: m.Origin.Path, since: m.Since, znodes: []string{m.Origin.Path},
@@ -48,14 +48,14 @@ func maintained(x *examination) {
 	}
 }
 
-func heldLocks(x *examination) {
+func heldLocks(x *evaluation) {
 	for _, l := range x.Snapshot.TableLocks.Rows {
-		f := finding{subject: l.Origin.Path, about: []string{l.Table}, znodes: []string{l.Origin.Path}}
+		f := finding{subject: l.Origin.Path, aliases: []string{l.Table}, znodes: []string{l.Origin.Path}}
 		purpose := ""
 		if l.Purpose != "" {
 			purpose = " (" + l.Purpose + ")"
 		}
-		if l.Owner != (payload.ServerName{}) && !x.lives(l.Owner) {
+		if l.Owner != (payload.ServerName{}) && !x.isLive(l.Owner) {
 			f.summary = fmt.Sprintf("%s is locked by %s%s, which is down", l.Table, l.Owner, purpose)
 			f.hold = x.t.DeadWorker
 		} else {
@@ -67,7 +67,7 @@ func heldLocks(x *examination) {
 	}
 }
 
-func balancerOff(x *examination) {
+func balancerOff(x *evaluation) {
 	for _, s := range x.Snapshot.Switches.Rows {
 		// A Reason means that the znode is left over from an earlier version.
 		known := s.Keeping.Reported ||

@@ -12,7 +12,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// masters are the rules about the election (ActiveMasterManager).
+// This file has the rules about the masters (M1 to M9), and recognizes a start of HBase that is under way or has
+// failed.
+
+// masters returns the rules about the election of the master (ActiveMasterManager).
 func masters(t Thresholds) []Rule {
 	return []Rule{
 		{
@@ -23,11 +26,11 @@ func masters(t Thresholds) []Rule {
 				"there are two active masters.",
 			Advice: "Stop the old master process now. The other one carries on. To find out who deleted the znode, " +
 				"run `hquorum events`. `hquorum serve --guard` refuses such deletions.",
-			look: &look{needs: departures | sessions, check: masterDeleted},
+			check: &check{needs: departures | sessions, find: masterDeleted},
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster, outage: canCause,
-			When: figures("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
+			When: fillIn("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
 				"backup is waiting, this is a warning for the first %v. Or a master has left before it had "+
 				"started HBase.", t.NoMaster),
 			Explanation: "Without an active master, HBase cannot start, regions of crashed servers stay offline, and " +
@@ -36,7 +39,7 @@ func masters(t Thresholds) []Rule {
 			Advice: "Start a master: `hbase-daemon.sh start master`. If it exits, search its log for \"ABORTING\". " +
 				"If backup masters wait and none takes over, look for a stale lock (`hquorum znode " +
 				"$PARENT/master`), and in their logs.",
-			look: &look{check: noMaster},
+			check: &check{find: noMaster},
 		},
 		{
 			ID: "M3", Name: "master-without-session", Severity: Critical, outage: canCause,
@@ -47,7 +50,7 @@ func masters(t Thresholds) []Rule {
 				"and all clients talk to a master that may not exist.",
 			Advice: "Make sure that no master process runs at the address in the znode. Then delete it: `hbase zkcli " +
 				"delete $PARENT/master`. Find the tool that wrote it, because masters never make it persistent.",
-			look: &look{check: masterUnowned},
+			check: &check{find: masterUnowned},
 		},
 		{
 			ID: "M4", Name: "master-data-malformed", Severity: Critical, outage: canCause,
@@ -60,38 +63,38 @@ func masters(t Thresholds) []Rule {
 				"may be two active masters. If the znode stays, delete it: `hbase zkcli delete $PARENT/master`. If a " +
 				"program of your own wrote it, let it write the header as well (payload.Encode). `hquorum serve " +
 				"--guard` refuses such writes.",
-			look: &look{check: masterMalformed},
+			check: &check{find: masterMalformed},
 		},
 		{
 			ID: "M5", Name: "old-master-zombie", Severity: Warning, outage: canCause,
-			When: figures("A master reconnected with an expired session in the last %v, or is still connected "+
+			When: fillIn("A master reconnected with an expired session in the last %v, or is still connected "+
 				"although a newer process has its address.", t.Recent),
 			Explanation: "A master that has lost its session does not notice before it reaches the quorum again. " +
 				"Until then it acts as the active master. HBase's fencing on HDFS prevents damage, but clients and " +
 				"region servers may still talk to it.",
 			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual " +
 				"reason is a long pause: look in its garbage collection log. Then start that master again.",
-			look: &look{check: zombies},
+			check: &check{find: zombies},
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning, outage: cannotCause,
-			When: figures("%v masters were elected within %v, none of them after an orderly exit.",
+			When: fillIn("%v masters were elected within %v, none of them after an orderly exit.",
 				t.Elections, t.ElectionsWithin),
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the " +
 				"cluster again and restarts unfinished work. Often the same fault kills one after the other.",
 			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in " +
 				"the log of the one that left last." + endsAfter(t.ElectionsWithin),
-			look: &look{check: flapping},
+			check: &check{find: flapping},
 		},
 		{
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup, outage: cannotCause,
-			When: figures("The active master, or an earlier process, has been listed as a backup master for %v.",
+			When: fillIn("The active master, or an earlier process, has been listed as a backup master for %v.",
 				t.StaleBackup),
 			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, " +
 				"or belongs to an earlier process at the same address, it shows a backup master that does not exist.",
 			Advice: "If the session of its owner is alive, look at that process. Otherwise the znode disappears when " +
 				"the session expires. `hquorum sessions` shows the owner.",
-			look: &look{check: staleBackups},
+			check: &check{find: staleBackups},
 		},
 		{
 			ID: "M8", Name: "job-in-master-election", Severity: Critical, outage: canCause,
@@ -102,7 +105,7 @@ func masters(t Thresholds) []Rule {
 				"nobody can create or change tables.",
 			Advice: "Stop the job, and make sure that one of HBase's masters runs. Then start the job with a parent " +
 				"znode of its own: `hquorum elect campaign --cluster /my-job`, or Options.Parent in Go.",
-			look: &look{check: jobsInElection},
+			check: &check{find: jobsInElection},
 		},
 		{
 			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second, outage: cannotCause,
@@ -110,22 +113,22 @@ func masters(t Thresholds) []Rule {
 			Explanation: "If the active master fails too, nothing takes over. The warning lasts for 24 hours, and " +
 				"the notice for one.",
 			Advice: "Check the log of the master that is down, and start it again: `hbase-daemon.sh start master`.",
-			look:   &look{repaired: true, check: lastMaster},
+			check:  &check{ifRunning: true, find: lastMaster},
 		},
 	}
 }
 
-func masterDeleted(x *examination) {
+func masterDeleted(x *evaluation) {
 	active := x.Snapshot.Masters.Active
 	for _, d := range x.Snapshot.Departures.Rows {
 		switch {
 		case d.Role != hbasemodel.RoleMaster || d.Cause != hbasemodel.CauseDeleted,
-			x.living(d.Session) == nil,
+			x.liveSession(d.Session) == nil,
 			active != nil && active.Session == d.Session, // it took the lock again
 			x.restarted(d):
 			continue
 		}
-		f := finding{subject: d.Name, since: d.Left, hold: x.lingers(d.Session), znodes: []string{d.Path}}
+		f := finding{subject: d.Name, since: d.Left, hold: x.expiryDelay(d.Session), znodes: []string{d.Path}}
 		f.summary = fmt.Sprintf("The znode of %s was deleted by session %s%s, but its process is still alive",
 			short(d.Name), d.By, from(d.ByAddress))
 		if active != nil {
@@ -135,9 +138,9 @@ func masterDeleted(x *examination) {
 	}
 }
 
-// restarted says that a master's znode was deleted by its successor at the same
-// address, which is how HBase's masters restart (ServerName.isSameAddress).
-func (x *examination) restarted(d *hbasemodel.Leaver) bool {
+// restarted reports whether a master's znode was deleted by its successor at the same address, which is how HBase's
+// masters restart (ServerName.isSameAddress).
+func (x *evaluation) restarted(d *hbasemodel.Leaver) bool {
 	var next *hbasemodel.Term
 	for _, term := range x.Snapshot.Terms.Rows { // the newest first
 		if term.Since.Before(d.Left) {
@@ -163,7 +166,7 @@ func from(address string) string {
 	return " from " + address
 }
 
-func noMaster(x *examination) {
+func noMaster(x *evaluation) {
 	if f, failed := x.failedStart(); failed {
 		x.add(f)
 	}
@@ -177,7 +180,7 @@ func noMaster(x *examination) {
 		f.summary = "HBase was not shut down, but no master is active"
 	case n == 0:
 		f.summary = "HBase was not shut down, but no master is running"
-		f.extent = 2 // the active master and its backup
+		f.affected = 2 // the active master and its backup
 	default:
 		f.summary = fmt.Sprintf("No master is active, although %s",
 			count(n, "backup master is waiting", "backup masters are waiting"))
@@ -198,7 +201,7 @@ func noMaster(x *examination) {
 	x.add(f)
 }
 
-func masterUnowned(x *examination) {
+func masterUnowned(x *evaluation) {
 	a := x.Snapshot.Masters.Active
 	if a == nil || a.Origin.Hidden || x.Snapshot.Cluster.ClientCopy {
 		return
@@ -222,7 +225,7 @@ func masterUnowned(x *examination) {
 		x.add(f)
 		return
 	}
-	if elsewhere(owner, a.Server) && !x.answers(a.Server) {
+	if fromOtherHost(owner, a.Server) && !x.answers(a.Server) {
 		f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 			a.Origin.Path, a.Server.Address(), owner.Address)
 		f.severity, f.advice = Info, checkAddress()
@@ -230,7 +233,7 @@ func masterUnowned(x *examination) {
 	}
 }
 
-func masterMalformed(x *examination) {
+func masterMalformed(x *evaluation) {
 	a := x.Snapshot.Masters.Active
 	if a == nil || a.Origin.Hidden {
 		return
@@ -253,8 +256,8 @@ func masterMalformed(x *examination) {
 	x.add(f)
 }
 
-func zombies(x *examination) {
-	if !x.lacks(attempts, "whether a master reconnected after its session had expired") {
+func zombies(x *evaluation) {
+	if !x.lacks(traffic, "whether a master reconnected after its session had expired") {
 		gone := map[hbasemodel.SessionID]*hbasemodel.Leaver{}
 		for _, d := range x.Snapshot.Departures.Rows {
 			if d.Role == hbasemodel.RoleMaster || d.Role == hbasemodel.RoleBackupMaster {
@@ -278,7 +281,7 @@ func zombies(x *examination) {
 	}
 	for _, b := range x.Snapshot.Masters.Backups {
 		if newer := x.newerMaster(b); newer != "" {
-			if s := x.living(b.Session); s != nil && s.Connected {
+			if s := x.liveSession(b.Session); s != nil && s.Connected {
 				x.add(finding{
 					subject: b.Server.String(),
 					summary: fmt.Sprintf("%s is still connected%s, although %s runs at the same address",
@@ -290,11 +293,11 @@ func zombies(x *examination) {
 	}
 }
 
-// isJob reports whether a candidate is a copy of a job, and not a cluster's master.
-func (x *examination) isJob(m *hbasemodel.Master) bool { return m.Go && !x.Snapshot.Cluster.HasHBase() }
+// isJob reports whether a candidate is an instance of a Go job that elects a leader, and not a master of HBase.
+func (x *evaluation) isJob(m *hbasemodel.Master) bool { return m.Go && !x.Snapshot.Cluster.HasHBase() }
 
-// newerMaster gives a later process at the address of a backup, empty for none.
-func (x *examination) newerMaster(b *hbasemodel.Master) string {
+// newerMaster returns a later process at the address of a backup master, or "".
+func (x *evaluation) newerMaster(b *hbasemodel.Master) string {
 	if x.isJob(b) { // copies of a job may share an address
 		return ""
 	}
@@ -306,7 +309,7 @@ func (x *examination) newerMaster(b *hbasemodel.Master) string {
 	return ""
 }
 
-func flapping(x *examination) {
+func flapping(x *evaluation) {
 	var servers []string
 	var last time.Time
 	terms := x.Snapshot.Terms.Rows // the newest first
@@ -323,15 +326,15 @@ func flapping(x *examination) {
 			elected = "At least " + elected
 		}
 		x.add(finding{
-			subject: x.path("master"), since: last, znodes: []string{x.path("master")}, extent: len(servers),
+			subject: x.path("master"), since: last, znodes: []string{x.path("master")}, affected: len(servers),
 			summary: fmt.Sprintf("%s masters were elected within %s, none of them after an orderly exit",
 				elected, textfmt.Duration(x.t.ElectionsWithin)),
-			detail: " The latest first: " + some(servers) + ".",
+			detail: " The latest first: " + listSome(servers) + ".",
 		})
 	}
 }
 
-func staleBackups(x *examination) {
+func staleBackups(x *evaluation) {
 	for _, b := range x.Snapshot.Masters.Backups {
 		f := finding{subject: b.Server.String(), znodes: []string{b.Origin.Path}}
 		switch newer := x.newerMaster(b); {
@@ -339,7 +342,7 @@ func staleBackups(x *examination) {
 			f.summary = fmt.Sprintf("%s is the active master, but is still listed as a backup", b.Server.Address())
 		case newer != "":
 			f.summary = fmt.Sprintf("%s belongs to an earlier process than %s at the same address", b.Server, newer)
-			f.hold = x.lingers(b.Session)
+			f.hold = x.expiryDelay(b.Session)
 		default:
 			continue
 		}
@@ -347,8 +350,9 @@ func staleBackups(x *examination) {
 	}
 }
 
-// jobsInElection finds Go candidates among Java servers. One that has answered a call as the active master is no job.
-func jobsInElection(x *examination) {
+// jobsInElection finds Go candidates among Java servers. A candidate that has answered a call as the active master is
+// not a job.
+func jobsInElection(x *evaluation) {
 	if !x.Snapshot.Cluster.Java {
 		return
 	}
@@ -378,7 +382,7 @@ const fixStart = "Search the master's log for \"Failed to become active master\"
 
 // comingUp reports whether HBase is in an ordinary start: its first master is not known to be ready, and no region
 // server has left.
-func (x *examination) comingUp() bool {
+func (x *evaluation) comingUp() bool {
 	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
 	if active == nil || wasReady(active.Readiness) || !x.recent(active.Since, x.t.Starting) {
 		return false
@@ -390,7 +394,7 @@ func (x *examination) comingUp() bool {
 func wasReady(r *hbasemodel.Readiness) bool { return r != nil && r.State == hbasemodel.MasterReady }
 
 // lastServerLeft returns when a region server last left, or the zero time.
-func (x *examination) lastServerLeft() time.Time {
+func (x *evaluation) lastServerLeft() time.Time {
 	if l := x.lastServer(); l != nil {
 		return l.Left
 	}
@@ -398,7 +402,7 @@ func (x *examination) lastServerLeft() time.Time {
 }
 
 // lastServer returns the region server that left last, or nil.
-func (x *examination) lastServer() *hbasemodel.Leaver {
+func (x *evaluation) lastServer() *hbasemodel.Leaver {
 	left := x.Snapshot.Departures.Rows // the newest first
 	at := slices.IndexFunc(left, func(l *hbasemodel.Leaver) bool { return l.Role == hbasemodel.RoleRegionServer })
 	if at < 0 {
@@ -408,13 +412,13 @@ func (x *examination) lastServer() *hbasemodel.Leaver {
 }
 
 // failedStart returns the finding for a master that was started while HBase was down, and left without bringing it up.
-func (x *examination) failedStart() (f finding, failed bool) {
+func (x *evaluation) failedStart() (f finding, failed bool) {
 	c, terms := x.Snapshot.Cluster, x.Snapshot.Terms.Rows
 	if c.Up || !c.Java || x.Snapshot.Masters.Active != nil {
 		return f, false
 	}
 	f = finding{subject: x.path("master"), early: Critical, advice: fixStart, znodes: []string{x.path("master")}}
-	if len(terms) == 0 { // nobody has watched, but a master that never got as far as hbase:meta leaves few znodes
+	if len(terms) == 0 { // no election was seen, but a master that never got as far as hbase:meta leaves few znodes
 		f.since, f.hold, f.early = c.JavaSince, x.t.NotReady, ""
 		if c.IDOrigin != nil { // each master writes it
 			f.since, f.hold = later(f.since, c.IDOrigin.Mtime), time.Second
@@ -433,15 +437,15 @@ func (x *examination) failedStart() (f finding, failed bool) {
 	return f, last.Server.StartTime().After(stopped) && x.recent(last.Until, maxFailedStartAge)
 }
 
-// gaveUp reports whether a master has left by itself before it was ready. One that was never called counts if it left
-// soon.
-func (x *examination) gaveUp(t *hbasemodel.Term) bool {
+// gaveUp reports whether a master exited on its own before it was ready. A master that was never probed counts if it
+// left soon after its election.
+func (x *evaluation) gaveUp(t *hbasemodel.Term) bool {
 	unready := t.Readiness != nil || t.Until.Sub(t.Since) < x.t.NotReady
 	return unready && !wasReady(t.Readiness) && !serverstate.EndOf(t).Failed()
 }
 
 // blocksServers reports whether the last master gave up after all region servers had left. None can join without one.
-func blocksServers(x *examination, _, _ Anomaly) bool {
+func blocksServers(x *evaluation, _, _ Anomaly) bool {
 	terms := x.Snapshot.Terms.Rows
 	return len(x.servers) == 0 && len(terms) > 0 && x.gaveUp(terms[0]) && terms[0].Since.After(x.lastServerLeft())
 }

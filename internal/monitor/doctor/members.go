@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
+// This file has the rules about the quorum itself (Q1 to Q25). The checks of its storage are in storage.go, and the
+// rules about logins in access.go.
+
 const (
 	// minDiskFreeBytes is the free space below which a member's disk counts as nearly full.
 	minDiskFreeBytes = 1 << 30
@@ -24,9 +27,9 @@ const (
 	maxClockDifference = 2 * time.Second
 )
 
-// ofQuorum returns how to look for a problem of the quorum itself.
-func ofQuorum(find func(m *membership.Membership, now time.Time) []finding) *look {
-	return &look{check: func(x *examination) {
+// ofQuorum returns the check for a rule about the quorum itself.
+func ofQuorum(find func(m *membership.Membership, now time.Time) []finding) *check {
+	return &check{find: func(x *evaluation) {
 		for _, f := range find(x.Members, x.Now) {
 			x.add(f)
 		}
@@ -40,7 +43,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "No client can write. Sessions do not expire meanwhile, but region servers with replication " +
 			"peers abort after about 20 s.",
 		Advice: "Start the missing members, or repair the network to them. " + lastResort,
-		look:   ofQuorum(majorityLost),
+		check:  ofQuorum(majorityLost),
 	},
 	{
 		ID: "Q2", Name: "member-down", Severity: Warning, outage: canCause,
@@ -48,44 +51,44 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice: "Start the member, or replace its machine. If it has left for good, run `hquorum member remove`: " +
 			"until then it counts as a voter. Restart no other member meanwhile.",
-		look: ofQuorum(memberDown),
+		check: ofQuorum(memberDown),
 	},
 	{
 		ID: "Q3", Name: "settings-differ", Severity: Warning, outage: cannotCause,
 		When:        "The members differ in an option that must be the same on all.",
 		Explanation: "What a client may do then depends on the member that it happens to be connected to.",
 		Advice:      "Use the same configuration file on all members, and restart them one at a time.",
-		look:        ofQuorum(settingsDiffer),
+		check:       ofQuorum(settingsDiffer),
 	},
 	{
 		ID: "Q4", Name: "versions-differ", Severity: Info, outage: cannotCause,
 		When:        "The members run different versions of hquorum.",
 		Explanation: "That is normal during an upgrade.",
 		Advice:      "Upgrade the remaining members, one at a time.",
-		look:        ofQuorum(versionsDiffer),
+		check:       ofQuorum(versionsDiffer),
 	},
 	{
 		ID: "Q5", Name: "member-disk", Severity: Warning, outage: canCause,
-		When:        figures("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
+		When:        fillIn("A member's disk is slow, or has less than %v GiB free.", minDiskFreeBytes>>30),
 		Explanation: "Every write waits for the disks of a majority, and a member whose disk is full stops.",
 		Advice:      "Keep other programs away from the disk of --data-dir, or give hquorum a better disk.",
-		look:        ofQuorum(badDisks),
+		check:       ofQuorum(badDisks),
 	},
 	{
 		ID: "Q6", Name: "certificate-ends", Severity: Warning, outage: canCause,
-		When: figures("A certificate of a member or of etcd, or --etcd-cert, expires within %v.",
+		When: fillIn("A certificate of a member or of etcd, or --etcd-cert, expires within %v.",
 			certificateWarningInterval),
 		Explanation: "Clients and other members refuse a certificate that has expired.",
 		Advice: "Replace the certificate's file: that of the client port, --peer-cert, --etcd-cert or " +
 			"--etcd-cacert. hquorum reads it again without a restart.",
-		look: ofQuorum(eachServer(certificateProblem, "Replace the certificate's file of that etcd member.")),
+		check: ofQuorum(eachServer(certificateProblem, "Replace the certificate's file of that etcd member.")),
 	},
 	{
 		ID: "Q7", Name: "no-client-port", Severity: Critical, outage: canCause,
 		When:        "A member cannot listen on its client port.",
 		Explanation: "If a ZooKeeper has taken the port, the clients that connect there see old data.",
 		Advice:      "Stop and disable the program that has the port: `ss -ltnp` names it.",
-		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.PortProblem })),
+		check:       ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.PortProblem })),
 	},
 	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
@@ -93,7 +96,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
 		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
 			"will never start with `hquorum member remove`.",
-		look: ofQuorum(peerPortsOpen),
+		check: ofQuorum(peerPortsOpen),
 	},
 	{
 		ID: "Q9", Name: "weak-secret", Severity: Warning, outage: cannotCause,
@@ -101,7 +104,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Anyone who knows the secret can join the quorum and read everything.",
 		Advice: "Change the secret to one that `hquorum secret` has made, and let only the server's user read the " +
 			"file (chmod o-r).",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.SecretProblem })),
+		check: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.SecretProblem })),
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
@@ -113,14 +116,14 @@ var memberRules = slices.Concat([]Rule{
 		Advice: "Restart HBase's masters, and then its region servers. Check the tables with `hbase hbck`, and " +
 			"replicated ones with VerifyReplication for that period. Repeat changes to peers and switches. This " +
 			"problem is reported for 24 hours.",
-		look: ofQuorum(writesLost),
+		check: ofQuorum(writesLost),
 	},
 	{
 		ID: "Q11", Name: "clocks-differ", Severity: Warning, outage: cannotCause,
-		When:        figures("The clocks of two members are more than %v apart.", maxClockDifference),
+		When:        fillIn("The clocks of two members are more than %v apart.", maxClockDifference),
 		Explanation: "The times of znodes, of the history and of incidents come from the members' clocks.",
 		Advice:      "Synchronize the clocks of all members, for example with chrony.",
-		look:        ofQuorum(clocksDiffer),
+		check:       ofQuorum(clocksDiffer),
 	},
 	{
 		ID: "Q12", Name: "member-unlisted", Severity: Warning, outage: cannotCause,
@@ -128,7 +131,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "It still has a vote, so the majority is larger than the lists suggest.",
 		Advice: "If it belongs to the quorum, add it to --members on all members, and restart them one at a time. " +
 			"Otherwise remove it with `hquorum member remove`.",
-		look: ofQuorum(unlisted),
+		check: ofQuorum(unlisted),
 	},
 	{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical, outage: canCause,
@@ -138,7 +141,7 @@ var memberRules = slices.Concat([]Rule{
 		Advice: "List the servers of one quorum only, for hquorum and in hbase.zookeeper.quorum. If they should be " +
 			"one quorum, keep the one whose data HBase uses. Save a snapshot of the others, and then let their " +
 			"servers join it with empty directories.",
-		look: ofQuorum(quorumsMixed),
+		check: ofQuorum(quorumsMixed),
 	},
 	{
 		ID: "Q14", Name: "wrong-checksum", Severity: Warning, outage: cannotCause,
@@ -147,7 +150,7 @@ var memberRules = slices.Concat([]Rule{
 			"but the data of that one write may be wrong, too.",
 		Advice: "Test the memory of the member that led at that time, and look at `hquorum history` around it. " +
 			"The problem is reported until the member that has noticed it restarts.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.ChecksumProblem })),
+		check: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.ChecksumProblem })),
 	},
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
@@ -156,7 +159,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Clients cannot write, or writes may be lost, or only the servers still have the tree.",
 		Advice: "Do what the message says. If data is damaged, restart no server before you have run " +
 			"`hquorum snapshot save --data-dir` on one that is running.",
-		look: ofQuorum(storageFailing),
+		check: ofQuorum(storageFailing),
 	},
 	{
 		ID: "Q16", Name: "member-not-ready", Severity: Warning, outage: canCause,
@@ -164,14 +167,14 @@ var memberRules = slices.Concat([]Rule{
 			"member is ready.",
 		Explanation: "The member's clients wait, or go to other members.",
 		Advice:      "Remove the cause that the message names. The member's log has the details.",
-		look:        ofQuorum(notReady),
+		check:       ofQuorum(notReady),
 	},
 	{
 		ID: "Q17", Name: "database-nearly-full", Severity: Warning, outage: canCause,
 		When:        "The database of an etcd member has reached 80% of its quota.",
 		Explanation: "At the quota, etcd refuses all writes, and no client can connect.",
 		Advice:      "For an embedded etcd, raise --etcd-quota. Your own needs more care. " + freeEtcd,
-		look:        ofQuorum(nearlyFull),
+		check:       ofQuorum(nearlyFull),
 	},
 	{
 		ID: "Q18", Name: "etcd-not-compacted", Severity: Warning, outage: cannotCause,
@@ -182,7 +185,7 @@ var memberRules = slices.Concat([]Rule{
 		Advice: "If etcd needs all that data and history, raise its quota-backend-bytes. Otherwise, as root of etcd, " +
 			"run `etcdctl compact` at the current revision. Then restart etcd's members one at a time with " +
 			"auto-compaction-retention set to 1h" + etcdSetting,
-		look: ofQuorum(notCompacted),
+		check: ofQuorum(notCompacted),
 	},
 	{
 		ID: "Q19", Name: "endpoints-stale", Severity: Warning, outage: canCause,
@@ -191,7 +194,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "hquorum uses only the listed endpoints. It stops when the last of them is gone, even if etcd " +
 			"is healthy.",
 		Advice: listEtcd,
-		look:   ofQuorum(endpointsStale),
+		check:  ofQuorum(endpointsStale),
 	},
 	{
 		ID: "Q20", Name: "old-zookeeper-runs", Severity: Critical, outage: canCause,
@@ -201,7 +204,7 @@ var memberRules = slices.Concat([]Rule{
 		Advice: "Unless you went back to them on purpose, stop these ZooKeepers and whatever has started them. Then " +
 			"restart the programs that connected to them. `hquorum status` has the steps. If another ensemble has " +
 			"their ports, run `hquorum stay --for-good` instead.",
-		look: ofQuorum(oldZooKeeperRuns),
+		check: ofQuorum(oldZooKeeperRuns),
 	},
 }, loginRules, []Rule{
 	{
@@ -209,7 +212,7 @@ var memberRules = slices.Concat([]Rule{
 		When:        "A member cannot write its history.",
 		Explanation: "Clients are served, but a tree that you save from that history lacks the latest writes.",
 		Advice:      "Repair or free the directory that the message names. The member tries again every 10 s.",
-		look:        ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.HistoryProblem })),
+		check:       ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.HistoryProblem })),
 	},
 	{
 		ID: "Q24", Name: "no-admin-port", Severity: Warning, outage: cannotCause,
@@ -217,7 +220,7 @@ var memberRules = slices.Concat([]Rule{
 		Explanation: "Clients are served, but the member's dashboard, metrics and health checks are out of reach.",
 		Advice: "Move or stop the program that has the port: `ss -ltnp` names it. The member then takes the port by " +
 			"itself. Or restart it with another --admin-listen.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.AdminProblem })),
+		check: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.AdminProblem })),
 	},
 	{
 		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
@@ -226,7 +229,7 @@ var memberRules = slices.Concat([]Rule{
 			"or accept a loss of data that it would otherwise refuse.",
 		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +
 			"The problem is reported until the member has restarted without it.",
-		look: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.RestoredProblem })),
+		check: ofQuorum(eachMember(func(m membership.Member, _ time.Time) string { return m.RestoredProblem })),
 	},
 })
 
@@ -239,11 +242,11 @@ func MemberRules() []Rule {
 	return all
 }
 
-// EvaluateMembers returns the problems of the quorum itself, the worst first. Their Cluster is empty.
+// EvaluateMembers returns the findings about the quorum itself, the worst first. Their Cluster is empty.
 func EvaluateMembers(m *membership.Membership, now time.Time) []Anomaly {
 	all := NewEvaluator(DefaultThresholds()).Evaluate(&Input{Now: now, Members: m}).Anomalies
 	for i := range all {
-		if all[i].Since.Equal(now) { // a single look cannot tell when it began
+		if all[i].Since.Equal(now) { // a single evaluation cannot know when it began
 			all[i].Since = time.Time{}
 		}
 	}
@@ -260,7 +263,7 @@ var startEtcd = "Start the missing members of your etcd or PD, or repair their d
 	"lost, rebuild etcd. If hquorum's servers keep no history in a --data-dir, stop none of them: Q15 will say " +
 	"what to do. Otherwise " + fault.RescueSteps(fault.LostServer{History: "/var/lib/hquorum/history"}) + "."
 
-// adviceFor returns the advice for a member of m that does not count, or "" if that of the rule applies.
+// adviceFor returns the advice for a member of m that is not up, or "" if the rule's own advice applies.
 func adviceFor(m *membership.Membership, member membership.Member) string {
 	switch c := member.Condition; {
 	case c.Has(membership.DatabaseHangs):
@@ -279,8 +282,8 @@ func adviceFor(m *membership.Membership, member membership.Member) string {
 	return ""
 }
 
-// absentees returns a finding for each server that is down, or has stepped aside.
-func absentees(m *membership.Membership) (all []finding) {
+// absentMembers returns a finding for each server that is down, or has stepped aside.
+func absentMembers(m *membership.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
 			all = append(all, finding{
@@ -305,11 +308,11 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives >= 0 {
 		return nil
 	}
-	// Members that come back are absent for a moment, too. The resolved problem names those that were down.
+	// Members that come back are absent for a moment, too. The resolved finding names those that were down.
 	down := namesOf(m, func(o membership.Member) bool { return o.Condition.State == membership.Down })
-	lost := finding{subject: "quorum", extent: len(down)}
+	lost := finding{subject: "quorum", affected: len(down)}
 	var parts []string
-	for _, f := range absentees(m) {
+	for _, f := range absentMembers(m) {
 		parts = append(parts, f.summary)
 		if f.since.After(lost.since) {
 			lost.since = f.since
@@ -333,7 +336,7 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	return []finding{lost}
 }
 
-// namesOf returns the names of the members that fit.
+// namesOf returns the names of the members for which fits is true.
 func namesOf(m *membership.Membership, fits func(membership.Member) bool) (names []string) {
 	for _, member := range m.Members {
 		if fits(member) {
@@ -347,7 +350,7 @@ func memberDown(m *membership.Membership, _ time.Time) []finding {
 	if m.Survives < 0 {
 		return nil
 	}
-	all := absentees(m)
+	all := absentMembers(m)
 	for _, member := range m.Members {
 		if member.CutFrom != "" {
 			all = append(all, finding{

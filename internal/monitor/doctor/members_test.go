@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 )
 
-func TestMemberRules(t *testing.T) {
+func TestMemberRulesReportOneBadMember(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	down := membership.Member{Name: "c", Problem: "refuses connections"}
 	for _, c := range []struct {

@@ -13,51 +13,54 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// metaAndTables are the rules about hbase:meta, tables and the cluster itself.
+// This file has the rules about hbase:meta, the states of tables, and the cluster as a whole: a changed ID, a shutdown,
+// and the deletion of its znodes (T1 to T7, and D1).
+
+// metaAndTables returns the rules about hbase:meta, tables and the cluster itself.
 func metaAndTables(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "T1", Name: "meta-on-dead-server", Severity: Critical, For: t.MetaOnDead, outage: canCause,
-			When: figures("The location of hbase:meta names a dead server. For the first %v, this is a warning.",
+			When: fillIn("The location of hbase:meta names a dead server. For the first %v, this is a warning.",
 				t.MetaOnDead),
 			Explanation: "The location of hbase:meta names a dead server. The znode stays when that server is gone, " +
 				"until the master has assigned hbase:meta again and updates it. Until then, clients cannot find " +
 				"regions that they do not know yet.",
 			Advice: askMaster,
-			look:   &look{repaired: true, check: metaOnDead},
+			check:  &check{ifRunning: true, find: metaOnDead},
 		},
 		{
 			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen, outage: canCause,
-			When: figures("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
+			When: fillIn("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
 			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. " +
 				"If it takes longer, the server cannot open it, or no server tries.",
 			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, " +
 				"missing blocks), and then in the master's log.",
-			look: &look{repaired: true, check: metaNotOpen},
+			check: &check{ifRunning: true, find: metaNotOpen},
 		},
 		{
 			ID: "T3", Name: "meta-replica-gap", Severity: Warning, For: t.ReplicaGap, outage: cannotCause,
-			When: figures("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
+			When: fillIn("A replica of hbase:meta has had no location for %v.", t.ReplicaGap),
 			Explanation: "A replica of hbase:meta has no location, although one with a higher number has. So it is " +
 				"not assigned, and clients that read from replicas have one less to ask.",
 			Advice: "To see the replicas, run `hquorum meta`. The master writes the missing location when it assigns " +
 				"the replica: look in its log. The number of replicas is hbase.meta.replica.count in the master's " +
 				"hbase-site.xml. From HBase 2.4 on, it is REGION_REPLICATION in `describe 'hbase:meta'`.",
-			look: &look{repaired: true, check: metaGaps},
+			check: &check{ifRunning: true, find: metaGaps},
 		},
 		{
 			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning, outage: cannotCause,
-			When: figures("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
+			When: fillIn("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
 				"master.", t.TableTurning),
 			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can " +
 				"change the table, and only some of its regions serve. Up to HBase 1.x the znode decides the table's " +
 				"state. In 2.x it is a copy of what hbase:meta says.",
 			Advice: askMaster,
-			look:   &look{repaired: true, check: turningTables},
+			check:  &check{ifRunning: true, find: stuckTables},
 		},
 		{
 			ID: "T5", Name: "cluster-id-changed", Severity: Critical, outage: canCause,
-			When: figures("The cluster's id changed in the last %v, and has not changed back.", t.IDChanged),
+			When: fillIn("The cluster's id changed in the last %v, and has not changed back.", t.IDChanged),
 			Explanation: "The cluster under this parent has another id than before. Either a cluster with other data " +
 				"has replaced it, or two clusters share the parent. Clients and peers still use the old id, and the " +
 				"masters of two clusters would fight for one lock.",
@@ -66,7 +69,7 @@ func metaAndTables(t Thresholds) []Rule {
 				"ROOTDIR/hbase.id` of both clusters, and stop the one that came later. Leave the earlier one's " +
 				"zookeeper.znode.parent alone: under a new parent it would start without its znodes, as after T6." +
 				endsAfter(t.IDChanged),
-			look: &look{check: idChanged},
+			check: &check{find: idChanged},
 		},
 		{
 			ID: "T6", Name: "cluster-deleted", Severity: Critical, outage: canCause,
@@ -75,7 +78,7 @@ func metaAndTables(t Thresholds) []Rule {
 				"replication peers and queues, and up to HBase 2.4 the location of hbase:meta, may be recorded " +
 				"nowhere else. This is reported for 24 hours, or until HBase starts.",
 			Advice: stopMasters + withoutHistory,
-			look:   &look{check: clusterDeleted},
+			check:  &check{find: clusterDeleted},
 		},
 		{
 			ID: "T7", Name: "shut-down", Severity: Info, outage: canCause,
@@ -84,17 +87,17 @@ func metaAndTables(t Thresholds) []Rule {
 			Explanation: "The master deletes the znode `running` when it is told to shut the cluster down, and the " +
 				"region servers stop when it is gone. Only a master that starts creates it again.",
 			Advice: startHBase,
-			look:   &look{check: shutDown},
+			check:  &check{find: shutDown},
 		},
 		{
 			ID: "D1", Name: "draining-dead-server", Severity: Info, For: t.DrainingDead, outage: cannotCause,
-			When: figures("A dead server has been marked as draining for %v.", t.DrainingDead),
+			When: fillIn("A dead server has been marked as draining for %v.", t.DrainingDead),
 			Explanation: "A dead server is marked as draining. The mark is for one process, identified by its start " +
 				"code. It does not apply to a process that was started later at the same address.",
 			Advice: "If the server was restarted and should stay empty, decommission it again. Keep the mark if " +
 				"hbase.master.reject.decommissioned.hosts should keep that host out. Otherwise remove it: `hbase " +
 				"zkcli delete $PARENT/draining/SERVER`.",
-			look: &look{repaired: true, check: drainingDead},
+			check: &check{ifRunning: true, find: drainingDead},
 		},
 	}
 }
@@ -107,21 +110,21 @@ func replica(m *hbasemodel.MetaLocation) string {
 	return fmt.Sprintf("Replica %d of hbase:meta", m.Replica)
 }
 
-// felt returns the early severity of a replica that does not serve. Clients wait only for hbase:meta itself.
-func felt(m *hbasemodel.MetaLocation) Severity {
+// earlySeverity returns the early severity of a replica that does not serve. Clients wait only for hbase:meta itself.
+func earlySeverity(m *hbasemodel.MetaLocation) Severity {
 	if m.Replica == 0 {
 		return Warning
 	}
 	return ""
 }
 
-func metaOnDead(x *examination) {
+func metaOnDead(x *evaluation) {
 	for _, m := range x.Snapshot.Meta.Rows {
 		former := m.Origin.Mtime.Before(x.Snapshot.Cluster.UpSince) // from before the cluster was shut down
-		if m.Origin.Err != nil || m.ServerLives || m.Server == (payload.ServerName{}) || former && x.starts() {
+		if m.Origin.Err != nil || m.ServerLives || m.Server == (payload.ServerName{}) || former && x.justStarted() {
 			continue
 		}
-		f := finding{subject: m.Origin.Path, early: felt(m), znodes: []string{m.Origin.Path, x.path("rs")}}
+		f := finding{subject: m.Origin.Path, early: earlySeverity(m), znodes: []string{m.Origin.Path, x.path("rs")}}
 		f.summary = fmt.Sprintf("%s is %s on %s, which is down", replica(m), m.State, m.Server)
 		for _, r := range x.Snapshot.RegionServers.Rows {
 			if r.Server.SameAddress(m.Server) {
@@ -133,11 +136,11 @@ func metaOnDead(x *examination) {
 	}
 }
 
-func metaNotOpen(x *examination) {
+func metaNotOpen(x *evaluation) {
 	has := false
 	for _, m := range x.Snapshot.Meta.Rows {
 		has = has || m.Replica == 0
-		f := finding{subject: m.Origin.Path, early: felt(m), since: m.Since, znodes: []string{m.Origin.Path}}
+		f := finding{subject: m.Origin.Path, early: earlySeverity(m), since: m.Since, znodes: []string{m.Origin.Path}}
 		switch {
 		case m.Origin.Hidden:
 			continue
@@ -152,7 +155,7 @@ func metaNotOpen(x *examination) {
 		}
 		x.add(f)
 	}
-	if a := x.Snapshot.Masters.Active; !has && a != nil && x.Snapshot.Cluster.HasHBase() && !x.starts() {
+	if a := x.Snapshot.Masters.Active; !has && a != nil && x.Snapshot.Cluster.HasHBase() && !x.justStarted() {
 		x.add(finding{
 			subject: x.path("meta-region-server"), znodes: []string{x.path("meta-region-server")},
 			summary: fmt.Sprintf("hbase:meta has no location, although %s is the active master", a.Server.Address()),
@@ -160,18 +163,18 @@ func metaNotOpen(x *examination) {
 	}
 }
 
-func metaGaps(x *examination) {
+func metaGaps(x *evaluation) {
 	want := 0
 	for _, m := range x.Snapshot.Meta.Rows { // sorted by number
 		if m.Replica < 0 {
 			continue
 		}
 		for ; want < m.Replica; want++ {
-			if want > 0 && want < m.Replica-10 { // a wild number is one finding, not millions
+			if want > 0 && want < m.Replica-10 { // an absurd replica number must not yield millions of findings
 				want = m.Replica - 10
 			}
 			if want == 0 {
-				continue // T2's
+				continue // T2 reports that
 			}
 			path := fmt.Sprintf("%s-%d", x.path("meta-region-server"), want)
 			x.add(finding{
@@ -184,7 +187,7 @@ func metaGaps(x *examination) {
 	}
 }
 
-func turningTables(x *examination) {
+func stuckTables(x *evaluation) {
 	for _, t := range x.Snapshot.Tables.Rows {
 		if t.Origin.Err != nil || t.State != payload.TableDisabling && t.State != payload.TableEnabling {
 			continue
@@ -207,7 +210,7 @@ func turningTables(x *examination) {
 	}
 }
 
-func drainingDead(x *examination) {
+func drainingDead(x *evaluation) {
 	for _, d := range x.Snapshot.Draining.Rows {
 		if d.Lives {
 			continue
@@ -223,7 +226,7 @@ func drainingDead(x *examination) {
 	}
 }
 
-// The advice after a shutdown. startOrSearch is for one that nobody has watched, so that a start may have failed since.
+// The advice after a shutdown. startOrSearch is for one that was not observed, since a start may have failed after it.
 const (
 	startHBase = "To start HBase again, wait until the region servers have stopped. Then stop any master that " +
 		"still runs, and run `start-hbase.sh`."
@@ -241,7 +244,7 @@ const (
 		"how to restore each, and what you lose without one."
 )
 
-func clusterDeleted(x *examination) {
+func clusterDeleted(x *evaluation) {
 	c := x.Snapshot.Cluster
 	if !c.Deleted() {
 		return
@@ -255,7 +258,7 @@ func clusterDeleted(x *examination) {
 	x.add(f)
 }
 
-func shutDown(x *examination) {
+func shutDown(x *evaluation) {
 	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
 	ready := active != nil && wasReady(active.Readiness)
 	_, failed := x.failedStart()
@@ -276,15 +279,15 @@ func shutDown(x *examination) {
 	}
 }
 
-// deletion says when, and by whom, the znode was deleted whose loss has ended the cluster.
-func (x *examination) deletion(path string) finding {
+// deletion returns a finding that states when, and by whom, the znode was deleted whose loss has stopped the cluster.
+func (x *evaluation) deletion(path string) finding {
 	e := x.Snapshot.Cluster.Ended
 	summary := path + " was " + cmp.Or(e.Note, "deleted")
 	return finding{subject: path, since: e.Time, summary: summary}
 }
 
-// restoreAdvice says how to undo the deletion that has ended the cluster.
-func (x *examination) restoreAdvice() string {
+// restoreAdvice explains how to undo the deletion that has stopped the cluster.
+func (x *evaluation) restoreAdvice() string {
 	zxid := x.Snapshot.Cluster.IntactZxid
 	if x.Restore == nil || zxid == 0 {
 		return stopMasters + withoutHistory
@@ -292,8 +295,8 @@ func (x *examination) restoreAdvice() string {
 	return stopMasters + rewindsAll + x.Restore(zxid) + " Then start HBase."
 }
 
-// needsRestore reports whether an anomaly is the deletion of more than the znode running.
-func (x *examination) needsRestore(a Anomaly) bool {
+// needsRestore reports whether a finding is about the deletion of more than the znode "running".
+func (x *evaluation) needsRestore(a Anomaly) bool {
 	return a.Rule == "T6" || a.Rule == "T7" && x.Snapshot.Cluster.IntactZxid != 0
 }
 
@@ -313,7 +316,7 @@ func checkRoot() string {
 
 // idChange returns the event that gave the cluster its id. It returns nil if there is none, or if the cluster has only
 // got its earlier id back.
-func (x *examination) idChange() *hbasemodel.Event {
+func (x *evaluation) idChange() *hbasemodel.Event {
 	changes := slices.DeleteFunc(slices.Clone(x.Events), func(e hbasemodel.Event) bool {
 		return e.Kind != hbasemodel.ClusterIDChanged
 	})
@@ -325,12 +328,12 @@ func (x *examination) idChange() *hbasemodel.Event {
 }
 
 // metaOfFormerRoot reports whether hbase:meta is recorded on a dead server from before the cluster got another id.
-func (x *examination) metaOfFormerRoot() bool {
+func (x *evaluation) metaOfFormerRoot() bool {
 	change, meta := x.idChange(), serverstate.Meta(x.Snapshot)
 	return change != nil && meta != nil && !meta.ServerLives && meta.Server.StartTime().Before(change.Time)
 }
 
-func idChanged(x *examination) {
+func idChanged(x *evaluation) {
 	if e := x.idChange(); e != nil && x.recent(e.Time, x.t.IDChanged) && !x.Snapshot.Cluster.Deleted() {
 		x.add(finding{
 			subject: x.path("hbaseid"), since: e.Time, znodes: []string{x.path("hbaseid")},

@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file has the rules about servers that hold their znodes, but that clients cannot reach, or on which writes hang
+// (C1 to C5).
+
 // reachability returns the rules that check whether clients get an answer from the servers that the znodes name.
 func reachability(Thresholds) []Rule {
 	return []Rule{
@@ -24,7 +27,9 @@ func reachability(Thresholds) []Rule {
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +
 				"garbage collection pause, and handlers that all wait for HDFS. If it does not recover, kill the " +
 				"process, so that another server takes over.",
-			look: &look{needs: probes, repaired: true, cautious: true, check: silentServers, together: "do not answer"},
+			check: &check{
+				needs: probes, ifRunning: true, keepAdvice: true, find: silentServers, groupText: "do not answer",
+			},
 		},
 		{
 			ID: "C2", Name: "port-unreachable", Severity: Warning, outage: canCause,
@@ -34,7 +39,7 @@ func reachability(Thresholds) []Rule {
 			Advice: "Check that the process runs and where it listens (`ss -ltnp`), and check the firewalls. If it " +
 				"listens on 127.0.1.1, give its machine's name the real address in /etc/hosts there. To " +
 				"listen on all addresses, set hbase.regionserver.ipc.address and hbase.master.ipc.address to 0.0.0.0.",
-			look: &look{needs: probes, repaired: true, check: closedPorts, together: "accept no connection"},
+			check: &check{needs: probes, ifRunning: true, find: closedPorts, groupText: "accept no connection"},
 		},
 		{
 			ID: "C3", Name: "name-unresolved", Severity: Warning, outage: cannotCause,
@@ -43,7 +48,7 @@ func reachability(Thresholds) []Rule {
 				"for them either, they fail with UnknownHostException, or retry until they time out.",
 			Advice: "Add the name to DNS, or to /etc/hosts on all clients. To register under another name, set " +
 				setHostname,
-			look: &look{needs: probes, repaired: true, check: unresolvedNames, together: "have unknown names"},
+			check: &check{needs: probes, ifRunning: true, find: unresolvedNames, groupText: "have unknown names"},
 		},
 		{
 			ID: "C4", Name: "registered-as-localhost", Severity: Warning, outage: canCause,
@@ -53,18 +58,18 @@ func reachability(Thresholds) []Rule {
 				"either stands for loopback, clients and servers on other machines get \"connection refused\".",
 			Advice: "In /etc/hosts on each machine of HBase, move the machine's name from the lines for 127.0.0.1 " +
 				"and 127.0.1.1 to one with its real address, and restart its servers. Or set " + setHostname,
-			look: &look{repaired: true, check: localhosts},
+			check: &check{ifRunning: true, find: localhosts},
 		},
 		{
 			ID: "C5", Name: "writes-hang", Severity: Critical, outage: canCause,
-			When: figures("Writes hang on a region server, or fail after a hang. For the first %v, this is a "+
+			When: fillIn("Writes hang on a region server, or fail after a hang. For the first %v, this is a "+
 				"warning.", maxWriteStall),
 			Explanation: "A region server has begun writes, and does not finish them. A write waits until HDFS has " +
 				"stored it in the WAL. Each one holds a handler, so reads will soon hang as well. When the WAL " +
 				"has timed out, writes fail at once until the server has a new one, or aborts.",
 			Advice: "Take a thread dump of the server (`jstack PID`). If its handlers wait for the WAL, check HDFS: " +
 				"`hdfs dfsadmin -report`. Otherwise look for a coprocessor or a row lock that holds them.",
-			look: &look{needs: probes, repaired: true, cautious: true, check: hungWrites},
+			check: &check{needs: probes, ifRunning: true, keepAdvice: true, find: hungWrites},
 		},
 	}
 }
@@ -80,16 +85,16 @@ func checkAddress() string {
 }
 
 // answers reports whether a server answers hquorum's calls as the active master, or for its regions.
-func (x *examination) answers(s payload.ServerName) bool {
+func (x *evaluation) answers(s payload.ServerName) bool {
 	p := x.probes
 	called := p.Master != nil && p.Master.Server == s || p.Census != nil && p.Census.Servers[s.String()] > 0
 	return called && !slices.ContainsFunc(p.Failures, func(f hbasemodel.ProbeFailure) bool { return f.Server == s })
 }
 
 // failures returns the probe failures of one kind whose servers are still live.
-func (x *examination) failures(kind hbasemodel.FailureKind) (live []hbasemodel.ProbeFailure) {
+func (x *evaluation) failures(kind hbasemodel.FailureKind) (live []hbasemodel.ProbeFailure) {
 	for _, f := range x.probes.Failures {
-		if f.Kind == kind && x.lives(f.Server) && x.latest(f.Server) == f.Server {
+		if f.Kind == kind && x.isLive(f.Server) && x.latestAt(f.Server) == f.Server {
 			live = append(live, f)
 		}
 	}
@@ -97,7 +102,7 @@ func (x *examination) failures(kind hbasemodel.FailureKind) (live []hbasemodel.P
 }
 
 // title returns the role and address of a live server for the start of a sentence, and the path of its znode.
-func (x *examination) title(s payload.ServerName) (title, znode string) {
+func (x *evaluation) title(s payload.ServerName) (title, znode string) {
 	for _, m := range x.masters {
 		if m.Server == s && m == x.Snapshot.Masters.Active {
 			return "The active master " + s.Address(), m.Origin.Path
@@ -108,8 +113,8 @@ func (x *examination) title(s payload.ServerName) (title, znode string) {
 	return "Region server " + s.Address(), x.servers[s].Origin.Path
 }
 
-// failed returns the finding for a failure. format takes the server's title and the failure's detail.
-func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
+// failureFinding returns the finding for a failure. format takes the server's title and the failure's detail.
+func (x *evaluation) failureFinding(f hbasemodel.ProbeFailure, format string) finding {
 	title, znode := x.title(f.Server)
 	return finding{
 		subject: f.Server.String(), since: f.Since, znodes: []string{znode},
@@ -117,11 +122,11 @@ func (x *examination) failed(f hbasemodel.ProbeFailure, format string) finding {
 	}
 }
 
-func silentServers(x *examination) {
+func silentServers(x *evaluation) {
 	silent, meta := x.failures(hbasemodel.FailureSilent), serverstate.Meta(x.Snapshot)
 	advice := x.adviceIfSeveralHang()
 	for _, f := range silent {
-		found := x.failed(f, "%s holds its session, but %s")
+		found := x.failureFinding(f, "%s holds its session, but %s")
 		found.advice = advice
 		switch r, active := x.servers[f.Server], x.Snapshot.Masters.Active; {
 		case meta != nil && meta.Server == f.Server:
@@ -132,11 +137,11 @@ func silentServers(x *examination) {
 		}
 		x.add(found)
 	}
-	x.skip("some servers", x.uncalled())
+	x.skip("some servers", x.whyNotCalled())
 }
 
-// uncalled says why some servers are not called. It returns "" if all are.
-func (x *examination) uncalled() string {
+// whyNotCalled explains why some servers are not probed. It returns "" if all are.
+func (x *evaluation) whyNotCalled() string {
 	skipped := x.failures(hbasemodel.FailureSkipped)
 	switch len(skipped) {
 	case 0:
@@ -148,34 +153,34 @@ func (x *examination) uncalled() string {
 		skipped[0].Detail)
 }
 
-func closedPorts(x *examination) {
+func closedPorts(x *evaluation) {
 	for _, f := range x.failures(hbasemodel.FailureUnreachable) {
 		if !isLoopback(f.Server.Host) || !x.spansMachines() { // otherwise C4 reports the cause
-			x.add(x.failed(f, "%s accepts no connection: %s"))
+			x.add(x.failureFinding(f, "%s accepts no connection: %s"))
 		}
 	}
 }
 
-func unresolvedNames(x *examination) {
+func unresolvedNames(x *evaluation) {
 	for _, f := range x.failures(hbasemodel.FailureUnresolved) {
-		x.add(x.failed(f, "%s has a name that does not resolve on hquorum's machine: %s"))
+		x.add(x.failureFinding(f, "%s has a name that does not resolve on hquorum's machine: %s"))
 	}
 }
 
-func localhosts(x *examination) {
+func localhosts(x *evaluation) {
 	if !x.Snapshot.Cluster.HasHBase() {
 		return
 	}
-	if client := x.shutOut(); client != "" {
+	if client := x.excludedClient(); client != "" {
 		m := x.probes.Master
 		title, znode := x.title(m.Server)
 		x.add(finding{
 			subject: m.Server.String(), znodes: []string{znode},
 			summary: title + " listens only on loopback, so other machines cannot reach it",
-			detail:  fmt.Sprintf(" Its port is closed at %s, and %s uses the quorum.", some(m.RefusesAt), client),
+			detail:  fmt.Sprintf(" Its port is closed at %s, and %s uses the quorum.", listSome(m.RefusesAt), client),
 		})
 	}
-	for _, s := range x.listed() {
+	for _, s := range x.liveServers() {
 		if isLoopback(s.Host) && x.spansMachines() {
 			title, znode := x.title(s)
 			x.add(finding{
@@ -186,8 +191,8 @@ func localhosts(x *examination) {
 	}
 }
 
-// shutOut returns the address of another machine with a session, if the active master listens only on loopback.
-func (x *examination) shutOut() string {
+// excludedClient returns the address of another machine with a session, if the active master listens only on loopback.
+func (x *evaluation) excludedClient() string {
 	m, active := x.probes.Master, x.Snapshot.Masters.Active
 	if m == nil || len(m.RefusesAt) == 0 || active == nil || active.Epoch != m.Epoch {
 		return ""
@@ -208,15 +213,15 @@ func overNetwork(s *hbasemodel.Session) bool {
 
 // spansMachines reports whether the cluster is meant for more than one machine, because a server has another name or
 // connects over the network.
-func (x *examination) spansMachines() bool {
-	if x.spans == nil {
-		spans := slices.ContainsFunc(x.listed(), func(s payload.ServerName) bool { return !isLoopback(s.Host) }) ||
+func (x *evaluation) spansMachines() bool {
+	if x.multiHost == nil {
+		spans := slices.ContainsFunc(x.liveServers(), func(s payload.ServerName) bool { return !isLoopback(s.Host) }) ||
 			slices.ContainsFunc(x.Sessions, func(s *hbasemodel.Session) bool {
 				return s.Cluster == x.parent && len(s.Servers) > 0 && overNetwork(s)
 			})
-		x.spans = &spans
+		x.multiHost = &spans
 	}
-	return *x.spans
+	return *x.multiHost
 }
 
 func isLoopback(host string) bool {
@@ -236,7 +241,7 @@ const maxWriteStall = 20 * time.Second
 const checkHDFS = "Check HDFS first, because all servers write their WALs there. `hdfs dfsadmin -report` shows when " +
 	"each DataNode last reported. Do not restart region servers while HDFS hangs: their recovery needs it, too."
 
-func hungWrites(x *examination) {
+func hungWrites(x *evaluation) {
 	x.skip("", x.probes.HungUnknown)
 	f := finding{subject: "writes", merged: true, severity: Warning, since: x.Now}
 	var servers []string
@@ -251,15 +256,15 @@ func hungWrites(x *examination) {
 			f.severity = Critical
 		}
 	}
-	switch f.extent = len(servers); len(servers) {
+	switch f.affected = len(servers); len(servers) {
 	case 0:
-		x.without(writeProgress, x.probes.HungUnknown != "" && len(x.servers) > 0)
+		x.markLacking(writeProgress, x.probes.HungUnknown != "" && len(x.servers) > 0)
 		return
 	case 1:
 		f.summary, f.advice = "Writes hang on "+servers[0], x.adviceIfSeveralHang()
 	default:
 		f.summary = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS", len(servers))
-		f.detail = " They are " + some(servers) + "."
+		f.detail = " They are " + listSome(servers) + "."
 		f.advice = checkHDFS
 	}
 	x.add(f)
@@ -267,7 +272,7 @@ func hungWrites(x *examination) {
 
 // adviceIfSeveralHang returns "" unless more than one server may hang. When HDFS hangs, one server may have run out of
 // handlers, while another one still answers reads, and a third has given up on its WAL and gets no new writes.
-func (x *examination) adviceIfSeveralHang() string {
+func (x *evaluation) adviceIfSeveralHang() string {
 	hanging := map[string]bool{}
 	for _, f := range x.failures(hbasemodel.FailureSilent) {
 		hanging[f.Server.String()] = true

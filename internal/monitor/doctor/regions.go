@@ -11,6 +11,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
+// This file has the checks for unavailable regions and stuck procedures (A5 to A7, which assignment.go declares), and
+// chooses the advice for them: to wait for the master, to change a setting that leaves a region without a server, or to
+// repair with HBCK2.
+
 // maxUnavailable is how long a region may be unavailable while HBase may still be moving or recovering it.
 const maxUnavailable = 45 * time.Second
 
@@ -19,16 +23,16 @@ const untilNextAnswer = math.MaxInt64
 
 const metaTable = "hbase:meta"
 
-// readRegions notes what a part of the rule at work lacks to see all regions.
-func (x *examination) readRegions(part string) {
+// needRegions notes that a part of the current rule is incomplete if not all regions could be read.
+func (x *evaluation) needRegions(part string) {
 	x.skip(part, x.probes.Unread)
-	x.without(census, x.probes.Census == nil)
-	x.without(metaRows, x.probes.Unread != "")
+	x.markLacking(regionCounts, x.probes.Census == nil)
+	x.markLacking(metaRows, x.probes.Unread != "")
 }
 
 // unavailable returns the regions with one of these faults, the oldest first.
-func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbasemodel.RegionGroups) {
-	x.readRegions("")
+func (x *evaluation) unavailable(faults ...hbasemodel.RegionFault) (groups hbasemodel.RegionGroups) {
+	x.needRegions("")
 	if x.probes.Census != nil {
 		for _, g := range x.probes.Census.Unavailable {
 			if slices.Contains(faults, g.Fault) && x.wants(g.Table) {
@@ -39,9 +43,9 @@ func (x *examination) unavailable(faults ...hbasemodel.RegionFault) (groups hbas
 	return groups
 }
 
-// lasts reports whether a fault is more than HBase's normal work. A server that is stopping denies its regions before
-// the master has a procedure for them.
-func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
+// isPersistent reports whether a fault is more than a passing state of HBase's normal work. A server that is stopping
+// stops serving its regions before the master has a procedure for them.
+func (x *evaluation) isPersistent(g hbasemodel.RegionGroup) bool {
 	if g.Abandoned && g.Fault != hbasemodel.RegionNotServed {
 		return true
 	}
@@ -49,12 +53,13 @@ func (x *examination) lasts(g hbasemodel.RegionGroup) bool {
 	return at.Sub(g.Since) >= maxUnavailable || p != nil && x.probes.Master.At.Sub(p.Since) >= maxUnavailable
 }
 
-// reportRegions adds one finding for all groups. It is early until one of them lasts, and then describes that one.
-func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGroups) {
+// reportRegions adds one finding for all groups. The finding is early until one group is persistent, and then describes
+// that group.
+func (x *evaluation) reportRegions(subject string, groups hbasemodel.RegionGroups) {
 	if len(groups) == 0 {
 		return
 	}
-	first := slices.IndexFunc(groups, x.lasts)
+	first := slices.IndexFunc(groups, x.isPersistent)
 	g := groups[max(first, 0)]
 	f := finding{subject: subject, merged: true, early: Warning, since: groups[0].Since, advice: x.regionAdvice(g)}
 	if first < 0 {
@@ -65,7 +70,7 @@ func (x *examination) reportRegions(subject string, groups hbasemodel.RegionGrou
 		f.znodes = []string{x.path("meta-region-server")}
 	}
 	for _, g := range groups {
-		f.extent += g.Count
+		f.affected += g.Count
 	}
 	needsNoServer := g.Fault == hbasemodel.RegionMissing || g.Fault == hbasemodel.RegionOverlapping ||
 		g.Fault == hbasemodel.RegionNotServed
@@ -91,7 +96,7 @@ func firstName(g hbasemodel.RegionGroup) string {
 	return strings.Join(g.Names[:min(len(g.Names), 1)], "")
 }
 
-func offlineRegions(x *examination) {
+func offlineRegions(x *evaluation) {
 	groups := x.unavailable(hbasemodel.RegionInTransition, hbasemodel.RegionClosed, hbasemodel.RegionOnDeadServer,
 		hbasemodel.RegionNotServed, hbasemodel.RegionNotOpen)
 	// While hbase:meta is offline, nothing is known about the other regions.
@@ -104,11 +109,11 @@ func offlineRegions(x *examination) {
 	}))
 }
 
-func brokenChains(x *examination) {
+func holesAndOverlaps(x *evaluation) {
 	x.reportRegions(metaTable, x.unavailable(hbasemodel.RegionMissing, hbasemodel.RegionOverlapping))
 }
 
-// faultText says what is wrong with the first region of a group.
+// faultText describes what is wrong with the first region of a group.
 func faultText(g hbasemodel.RegionGroup) string {
 	name := firstName(g)
 	switch g.Fault {
@@ -129,7 +134,7 @@ func faultText(g hbasemodel.RegionGroup) string {
 }
 
 // regionAdvice returns a repair only for regions that the master has abandoned. It returns "" for the rule's advice.
-func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
+func (x *evaluation) regionAdvice(g hbasemodel.RegionGroup) string {
 	switch p := x.procedureNear(g); {
 	case p != nil:
 		return waitAdvice(p)
@@ -173,7 +178,7 @@ func (x *examination) regionAdvice(g hbasemodel.RegionGroup) string {
 const maxProcedureStep = 2 * time.Minute
 
 // procedure returns the master's oldest procedure that matches. It returns nil if none is known.
-func (x *examination) procedure(matches func(hbasemodel.MasterProcedure) bool) *hbasemodel.MasterProcedure {
+func (x *evaluation) procedure(matches func(hbasemodel.MasterProcedure) bool) *hbasemodel.MasterProcedure {
 	if all := x.Snapshot.MasterProcedures(); all != nil {
 		if i := slices.IndexFunc(all.Rows, matches); i >= 0 {
 			return &all.Rows[i]
@@ -185,14 +190,14 @@ func (x *examination) procedure(matches func(hbasemodel.MasterProcedure) bool) *
 func recoversServer(p hbasemodel.MasterProcedure) bool { return p.Table == "" && p.Server.Host != "" }
 
 // procedureOf returns a procedure that works on one of these very regions, or on their dead server, or nil.
-func (x *examination) procedureOf(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
+func (x *evaluation) procedureOf(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
 	return x.procedure(func(p hbasemodel.MasterProcedure) bool {
 		return recoversServer(p) && p.Server == g.Server || slices.Contains(g.Names, p.Region)
 	})
 }
 
 // procedureNear returns the procedure that is most likely to hold up some regions, or nil.
-func (x *examination) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
+func (x *evaluation) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.MasterProcedure {
 	if g.Abandoned { // that answer is newer
 		return nil
 	}
@@ -200,7 +205,7 @@ func (x *examination) procedureNear(g hbasemodel.RegionGroup) *hbasemodel.Master
 	return cmp.Or(x.procedureOf(g), x.procedure(sameTable), x.procedure(recoversServer))
 }
 
-// waitAdvice says how to find what holds up a procedure.
+// waitAdvice explains how to find what holds up a procedure.
 func waitAdvice(p *hbasemodel.MasterProcedure) string {
 	last := cmp.Or(p.WaitsFor, p)
 	advice := fmt.Sprintf("HBase is still working on this, and continues by itself when the cause is gone. Check "+
@@ -217,7 +222,7 @@ func waitAdvice(p *hbasemodel.MasterProcedure) string {
 	return advice + "."
 }
 
-// whyUnlisted says why a master's procedures are not known.
+// whyUnlisted explains why a master's procedures are not known.
 func whyUnlisted(m *hbasemodel.MasterProbe) string {
 	switch {
 	case m.Coprocessor != "":
@@ -228,7 +233,7 @@ func whyUnlisted(m *hbasemodel.MasterProbe) string {
 	return "the master does not list its procedures; with access control, that needs admin rights"
 }
 
-func stuckProcedures(x *examination) {
+func stuckProcedures(x *evaluation) {
 	m := x.readyMaster()
 	if m == nil {
 		return
@@ -243,7 +248,7 @@ func stuckProcedures(x *examination) {
 		if step := cmp.Or(p.WaitsFor, &p); p.Class != "LockProcedure" && m.At.Sub(step.Since) >= maxProcedureStep {
 			f := finding{
 				subject: fmt.Sprint("procedure ", p.ID), since: p.Since, advice: waitAdvice(&p),
-				about:   []string{p.Table, p.Server.String()},
+				aliases: []string{p.Table, p.Server.String()},
 				summary: fmt.Sprintf("The master has not finished %s", p),
 			}
 			if step.Region != "" {
@@ -255,7 +260,7 @@ func stuckProcedures(x *examination) {
 }
 
 // idleSince reports whether the master was asked well after a time, and had no procedure that may affect a table.
-func (x *examination) idleSince(at time.Time, table string) bool {
+func (x *evaluation) idleSince(at time.Time, table string) bool {
 	const margin = 5 * time.Second // for the clocks of different members
 	all, m := x.Snapshot.MasterProcedures(), x.probes.Master
 	affects := func(p hbasemodel.MasterProcedure) bool { return p.Table == "" || p.Table == table }
@@ -267,7 +272,7 @@ const defaultGroup = "default"
 
 // blameSettings reports whether the operator's own settings leave no server for a table's regions. If so, it adds that
 // to a finding about them, and replaces its advice.
-func (x *examination) blameSettings(f *finding, table string) bool {
+func (x *evaluation) blameSettings(f *finding, table string) bool {
 	group, servers := x.serversFor(table)
 	switch {
 	case x.inMaintenanceMode() && !strings.HasPrefix(table, "hbase:"):
@@ -292,13 +297,13 @@ func (x *examination) blameSettings(f *finding, table string) bool {
 
 func takesRegions(r *hbasemodel.RegionServer) bool { return !r.Draining }
 
-func (x *examination) inMaintenanceMode() bool {
+func (x *evaluation) inMaintenanceMode() bool {
 	active, m := x.Snapshot.Masters.Active, x.probes.Master
 	return active != nil && m != nil && m.Epoch == active.Epoch && m.MaintenanceMode
 }
 
 // serversFor returns a table's rsgroup, and its live servers. Without rsgroups, all are in the default one.
-func (x *examination) serversFor(table string) (group string, servers []*hbasemodel.RegionServer) {
+func (x *evaluation) serversFor(table string) (group string, servers []*hbasemodel.RegionServer) {
 	group, groupOf := defaultGroup, map[string]string{}
 	for _, g := range x.Snapshot.Groups.Rows {
 		if g.Name == defaultGroup { // its znode does not list the servers that have joined since it was written
@@ -323,7 +328,7 @@ func (x *examination) serversFor(table string) (group string, servers []*hbasemo
 var beforeHBCK2 = []string{"2.0.0", "2.0.1", "2.0.2", "2.1.0", "2.1.1"}
 
 // version returns the master's version of HBase, or else a region server's, or "".
-func (x *examination) version() string {
+func (x *evaluation) version() string {
 	if m := x.probes.Master; m != nil && m.Version != "" {
 		return m.Version
 	}
@@ -333,10 +338,11 @@ func (x *examination) version() string {
 	return ""
 }
 
-func (x *examination) isHBase1() bool { return strings.HasPrefix(x.version(), "1.") }
+func (x *evaluation) isHBase1() bool { return strings.HasPrefix(x.version(), "1.") }
 
-// hbck2 returns the words that advise a command of HBCK2. The names come from outside.
-func (x *examination) hbck2(command string, names ...string) string {
+// hbck2 returns the advice to run a command of HBCK2. The names are untrusted, so one that is not safe in a shell is
+// replaced with NAME.
+func (x *evaluation) hbck2(command string, names ...string) string {
 	for _, name := range names {
 		if !plainHost(strings.ReplaceAll(name, ",", "")) || strings.HasPrefix(name, "-") {
 			name = "NAME"
@@ -358,7 +364,7 @@ const recoverFirst = "Repair nothing here until the master has recovered the dea
 	"edits for these regions. Then ask the doctor again."
 
 // awaitsRecovery reports whether any region is still recorded on a dead server.
-func (x *examination) awaitsRecovery() bool {
+func (x *evaluation) awaitsRecovery() bool {
 	onDead := func(g hbasemodel.RegionGroup) bool { return g.Fault == hbasemodel.RegionOnDeadServer }
 	return x.probes.Census != nil && slices.ContainsFunc(x.probes.Census.Unavailable, onDead)
 }
@@ -366,7 +372,8 @@ func (x *examination) awaitsRecovery() bool {
 // stoppingRules may advise stopping a region server.
 var stoppingRules = []string{"R6", "R11", "A1", "A3", "A4", "A5", "C1", "C4", "P1"}
 
-// warnOfClaims keeps a reader who begins at the top from stopping a server whose queue nobody could claim.
+// warnOfClaims prefixes the advice of stoppingRules with a warning while P7 fires. Otherwise an operator who starts at
+// the top might stop a server whose replication queue no other server can claim.
 func warnOfClaims(all []Anomaly) {
 	if !slices.ContainsFunc(all, func(a Anomaly) bool { return a.Rule == "P7" }) {
 		return

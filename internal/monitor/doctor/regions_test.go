@@ -35,7 +35,7 @@ func TestRepairFitsTheMaster(t *testing.T) {
 	}
 }
 
-// Time alone does not make offline regions critical: HBase may have opened them since the census.
+// Time alone does not make offline regions critical: HBase may have opened them since they were counted.
 func TestOfflineRegionsWaitForEvidence(t *testing.T) {
 	p := healthy(t)
 	closed := hbasemodel.RegionGroups{{Table: "t", Fault: hbasemodel.RegionClosed, Count: 1, Since: p.now}}

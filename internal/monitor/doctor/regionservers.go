@@ -16,7 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// regionServers are the rules about region servers' lives (RegionServerTracker,
+// This file has the rules about region servers (R1 to R13). The checks for servers that have left are in departures.go.
+
+// regionServers returns the rules about the registration and the sessions of region servers (RegionServerTracker,
 // ServerManager).
 func regionServers(t Thresholds) []Rule {
 	return []Rule{
@@ -29,11 +31,11 @@ func regionServers(t Thresholds) []Rule {
 				"(ServerManager.checkAndRecordNewServer). Until then the regions of the old one are not recovered.",
 			Advice: "Wait for the old session to expire. If both processes run, stop the older one. `hquorum rs` " +
 				"shows both with their start times.",
-			look: &look{check: twoIncarnations},
+			check: &check{find: twoIncarnations},
 		},
 		{
 			ID: "R2", Name: "rs-znode-deleted-by-other", Severity: Critical, outage: canCause,
-			When: figures("Another client deleted the znode of a live region server in the last %v, and the server "+
+			When: fillIn("Another client deleted the znode of a live region server in the last %v, and the server "+
 				"is not back.", t.Recent),
 			Explanation: "The master considers a region server dead within milliseconds after its znode is gone, and " +
 				"starts to recover its regions. If the server is still alive, it learns this at its next report and " +
@@ -41,7 +43,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Start the region server again. To find out who deleted the znode, run `hquorum events`. To take " +
 				"a server out of service, use decommission_regionservers in `hbase shell`, or graceful_stop.sh. " +
 				"`hquorum serve --guard` refuses such deletions.",
-			look: &look{needs: departures, repaired: true, check: serverDeleted},
+			check: &check{needs: departures, ifRunning: true, find: serverDeleted},
 		},
 		{
 			ID: "R3", Name: "rs-znode-malformed", Severity: Critical, outage: canCause,
@@ -52,7 +54,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "To see its data and owner, run `hquorum znode PATH`. Stop the process that owns it. If the " +
 				"znode stays, delete it: `hbase zkcli delete PATH`. Find the tool that wrote it, because region " +
 				"servers never do.",
-			look: &look{check: serverMalformed},
+			check: &check{find: serverMalformed},
 		},
 		{
 			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second, outage: canCause,
@@ -62,22 +64,22 @@ func regionServers(t Thresholds) []Rule {
 				"new master takes every znode below `rs` for a server, so it would assign regions to this one.",
 			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is " +
 				"one, let it register with the master first (RegionServerStartup).",
-			look: &look{check: serverUnseen},
+			check: &check{find: serverUnseen},
 		},
 		{
 			ID: "R5", Name: "mass-expiry", Severity: Critical, outage: canCause,
-			When: figures("%v region servers have lost their sessions within one session timeout. Two are enough if "+
+			When: fillIn("%v region servers have lost their sessions within one session timeout. Two are enough if "+
 				"they are %v of all.", t.MassCount, t.MassShare),
 			Explanation: "When many servers are lost together, the cause is usually something that they share: " +
 				"a machine, a rack, the network or the quorum. HBase recovers all their regions at once, " +
 				"and that load can bring down more servers.",
 			Advice: "To see when each server was last heard from, run `hquorum rs --dead`. Look in their logs " +
 				"for long pauses, and check their machines and their network." + restartThem,
-			look: &look{needs: departures, repaired: true, check: massExpiry},
+			check: &check{needs: departures, ifRunning: true, find: massExpiry},
 		},
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
-			When: figures("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
+			When: fillIn("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
 				"most. It is critical at once if the server has lost its connection, and its port accepts none.",
 				t.NearExpiry),
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. A server that " +
@@ -85,11 +87,11 @@ func regionServers(t Thresholds) []Rule {
 				"server that still runs then aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
 				"it does not recover, kill the process. If such pauses are normal, raise zookeeper.session.timeout.",
-			look: &look{needs: sessions, urgent: true, check: nearExpiry, together: "are silent"},
+			check: &check{needs: sessions, urgent: true, find: nearExpiry, groupText: "are silent"},
 		},
 		{
 			ID: "R7", Name: "short-session-timeout", Severity: Info, outage: cannotCause,
-			When: figures("A server's session timeout is below %v.", t.ShortTimeout),
+			When: fillIn("A server's session timeout is below %v.", t.ShortTimeout),
 			Explanation: "HBase asks for a session timeout of 90 s by default, and accepts what the quorum grants. " +
 				"ZooKeeper grants 20 ticks at most, which is 40 s by default. With a short timeout, a pause can kill " +
 				"a server. It helps only when a machine hangs or loses power: hquorum notices a crashed process " +
@@ -97,16 +99,16 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Raise zookeeper.session.timeout in hbase-site.xml, and set the quorum's maxSessionTimeout " +
 				"(`hquorum serve --max-session-timeout`) above it. `hquorum sessions` shows the timeout of each " +
 				"session.",
-			look: &look{needs: sessions, check: shortTimeouts},
+			check: &check{needs: sessions, find: shortTimeouts},
 		},
 		{
 			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
-			When: figures("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
+			When: fillIn("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
 				"or nothing if HBase is starting.", t.NoServers),
 			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. " +
 				"Clients cannot read or write anything.",
 			Advice: findServers,
-			look:   &look{check: noServers},
+			check:  &check{find: noServers},
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
@@ -120,7 +122,7 @@ func regionServers(t Thresholds) []Rule {
 				"admit all hquorum servers to the RPC port and to TCP port 4, where nothing listens. In a service " +
 				"mesh, exempt the RPC port and port 4 from the sidecars of that server and of hquorum. Or leave " +
 				"it, and wait for the timeout as with ZooKeeper.",
-			look: &look{needs: sessions, check: unseenCrashes},
+			check: &check{needs: sessions, find: unseenCrashes},
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical, outage: canCause,
@@ -133,7 +135,7 @@ func regionServers(t Thresholds) []Rule {
 				"hquorum recognizes only a proxy that takes all ports, including port 4. When the mistake " +
 				"cannot happen again, run `hquorum crash-detection resume` on a machine of the quorum. If it can, " +
 				"also start all hquorum servers with " + textfmt.ServeFlags("--crash-detection=false") + ".",
-			look: &look{needs: attempts, check: wrongVerdicts},
+			check: &check{needs: traffic, find: wrongVerdicts},
 		},
 		{
 			ID: "R11", Name: "machine-unreachable", Severity: Warning, outage: canCause,
@@ -143,7 +145,7 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Check the machine and its switch. If you know that it is off, run `hquorum expire HOST` on a " +
 				"machine of the quorum. With " + textfmt.ServeFlags("--unreachable-timeout") +
 				", hquorum does that by itself.",
-			look: &look{needs: sessions, urgent: true, check: unreachableMachines, together: "are unreachable"},
+			check: &check{needs: sessions, urgent: true, find: unreachableMachines, groupText: "are unreachable"},
 		},
 		{
 			ID: "R12", Name: "restart-loop", Severity: Critical, outage: canCause,
@@ -153,7 +155,7 @@ func regionServers(t Thresholds) []Rule {
 				"between, but its regions go offline every time.",
 			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
 				"servers restart, check HDFS, and look for a region that kills each server that opens it.",
-			look: &look{repaired: true, check: restartLoops, together: "restart again and again"},
+			check: &check{ifRunning: true, find: restartLoops, groupText: "restart again and again"},
 		},
 		{
 			ID: "R13", Name: "server-down", Severity: Warning, outage: canCause,
@@ -163,12 +165,12 @@ func regionServers(t Thresholds) []Rule {
 			Advice: "Check the logs of the servers that are down, and start them again. If one is gone for good, run " +
 				"`clear_deadservers` in `hbase shell`. If the master has changed since, add " +
 				textfmt.SilenceOption("R13=HOST") + " instead.",
-			look: &look{repaired: true, check: serversDown},
+			check: &check{ifRunning: true, find: serversDown},
 		},
 	}
 }
 
-func twoIncarnations(x *examination) {
+func twoIncarnations(x *evaluation) {
 	latest := make(map[string]*hbasemodel.RegionServer, len(x.Snapshot.RegionServers.Rows))
 	for _, r := range x.Snapshot.RegionServers.Rows {
 		if r.Server.Host == "" {
@@ -181,7 +183,7 @@ func twoIncarnations(x *examination) {
 		}
 		if other != nil {
 			x.add(finding{
-				subject: at, about: []string{r.Name}, hold: x.lingers(older.Session),
+				subject: at, aliases: []string{r.Name}, hold: x.expiryDelay(older.Session),
 				summary: fmt.Sprintf("%s and %s are both listed at %s", other.Name, r.Name, at),
 				znodes:  []string{other.Origin.Path, r.Origin.Path},
 			})
@@ -189,7 +191,7 @@ func twoIncarnations(x *examination) {
 	}
 }
 
-func serverDeleted(x *examination) {
+func serverDeleted(x *evaluation) {
 	for _, d := range x.down {
 		// If its connection had ended, it had died, and hbase-daemon.sh has cleaned up (ZNodeClearer).
 		if d.Cause != hbasemodel.CauseDeleted || d.Connection == hbasemodel.ConnectionEnded ||
@@ -211,7 +213,7 @@ func unreadable(r *hbasemodel.RegionServer) bool {
 	return r.Origin.Err != nil
 }
 
-func serverMalformed(x *examination) {
+func serverMalformed(x *evaluation) {
 	for _, r := range x.Snapshot.RegionServers.Rows {
 		if unreadable(r) {
 			x.add(finding{
@@ -223,8 +225,9 @@ func serverMalformed(x *examination) {
 	}
 }
 
-// serverUnseen goes by what znodes tell: who wrote the data, and where from.
-func serverUnseen(x *examination) {
+// serverUnseen finds znodes below rs that the master probably does not know. It goes by which program wrote the data,
+// and from which host.
+func serverUnseen(x *evaluation) {
 	x.lacks(sessions, "whether servers run where they say")
 	for _, r := range x.Snapshot.RegionServers.Rows {
 		if unreadable(r) || r.Origin.Hidden || x.answers(r.Server) {
@@ -243,7 +246,7 @@ func serverUnseen(x *examination) {
 			continue
 		}
 		s := x.sessions[r.Session]
-		if elsewhere(s, r.Server) {
+		if fromOtherHost(s, r.Server) {
 			f.severity, f.advice = Info, checkAddress()
 			f.summary = fmt.Sprintf("%s names %s, but the session that owns it comes from %s",
 				r.Origin.Path, r.Server.Host, s.Address)
@@ -252,7 +255,7 @@ func serverUnseen(x *examination) {
 	}
 }
 
-func shortTimeouts(x *examination) {
+func shortTimeouts(x *evaluation) {
 	if active := x.Snapshot.Masters.Active; active != nil && x.isJob(active) { // it wants a quick failover
 		return
 	}
@@ -279,7 +282,7 @@ func shortTimeouts(x *examination) {
 	}
 }
 
-func unseenCrashes(x *examination) {
+func unseenCrashes(x *evaluation) {
 	for _, s := range x.Sessions {
 		if s.Cluster != x.parent || len(s.Servers) == 0 {
 			continue
@@ -301,13 +304,13 @@ func unseenCrashes(x *examination) {
 	}
 }
 
-func wrongVerdicts(x *examination) {
+func wrongVerdicts(x *evaluation) {
 	for _, m := range x.Traffic.Mistakes {
 		if m.Cluster == x.parent {
 			x.add(finding{
 				subject: m.Session.String(), since: m.Returned,
 				summary: m.Server + " was taken for crashed by mistake and came back",
-				detail:  " Crash detection is paused.", about: []string{m.Server, hostOf(m.Server)},
+				detail:  " Crash detection is paused.", aliases: []string{m.Server, hostOf(m.Server)},
 			})
 		}
 	}
@@ -318,10 +321,10 @@ var titles = map[hbasemodel.Role]string{
 	hbasemodel.RoleMaster: "The active master ", hbasemodel.RoleBackupMaster: "Backup master ",
 }
 
-func nearExpiry(x *examination) {
-	heard := false
+func nearExpiry(x *evaluation) {
+	anyHeartbeat := false
 	for _, s := range x.Sessions {
-		heard = heard || !s.Heard.IsZero()
+		anyHeartbeat = anyHeartbeat || !s.Heard.IsZero()
 		last := cmp.Or(s.Heard, s.SilentSince)
 		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
 			continue
@@ -335,7 +338,7 @@ func nearExpiry(x *examination) {
 		if !s.MachineLost.IsZero() || !s.Connected && x.replaced(s.Servers) {
 			continue
 		}
-		f := finding{subject: s.ID.String(), since: last, znodes: few(s.Ephemerals)}
+		f := finding{subject: s.ID.String(), since: last, znodes: capPaths(s.Ephemerals)}
 		if !near {
 			f.severity = Info
 		}
@@ -356,7 +359,8 @@ func nearExpiry(x *examination) {
 		}
 		x.add(f)
 	}
-	if !heard && len(x.Sessions) > 0 && x.Traffic == nil { // a running member also knows who is silent at the others
+	// A running member also knows which sessions are silent at the other members.
+	if !anyHeartbeat && len(x.Sessions) > 0 && x.Traffic == nil {
 		x.skip("", "the quorum does not report when it last heard from its clients")
 	}
 }
@@ -367,19 +371,19 @@ func presumeDead(f *finding, s *hbasemodel.Session) {
 	if s.Role == hbasemodel.RoleBackupMaster { // no client needs it
 		f.severity = Warning
 	}
-	f.summary, f.together = titles[s.Role]+short(f.subject)+" has probably died", "have probably died"
+	f.summary, f.groupText = titles[s.Role]+short(f.subject)+" has probably died", "have probably died"
 	f.detail = fmt.Sprintf(" Its connection has ended, and its port accepts no new ones. Its session expires after "+
 		"%s of silence.", textfmt.Duration(millis(s.TimeoutMs)))
 	f.advice = "Check whether the process runs (`jps`). If not, look at the end of its log, and in `dmesg` for the " +
 		"OOM killer, and start it again. If it does, check its network."
 }
 
-func unreachableMachines(x *examination) {
+func unreachableMachines(x *evaluation) {
 	for _, s := range x.Sessions {
 		if s.Cluster != x.parent || len(s.Servers) == 0 || s.MachineLost.IsZero() {
 			continue
 		}
-		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: few(s.Ephemerals)}
+		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: capPaths(s.Ephemerals)}
 		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
 			short(f.subject), textfmt.Duration(max(x.Asked.Sub(s.MachineLost), 0)))
 		if s.Spared != "" {
@@ -409,7 +413,7 @@ const (
 		"the master's. If none runs, start them: `hbase-daemon.sh start regionserver`."
 )
 
-func noServers(x *examination) {
+func noServers(x *evaluation) {
 	c := x.Snapshot.Cluster
 	if !c.Up || len(x.Snapshot.RegionServers.Rows) > 0 {
 		return
@@ -422,7 +426,7 @@ func noServers(x *examination) {
 	case meta == nil || meta.Origin.Mtime.Before(c.UpSince):
 		f.since, f.summary, f.advice = c.UpSince, "HBase has been started, but no region server has joined", ""
 	}
-	if m := x.strayServer(cmp.Or(f.since, x.Now)); m != nil {
+	if m := x.misdirectedClient(cmp.Or(f.since, x.Now)); m != nil {
 		f.detail += fmt.Sprintf(" A client at %s has looked for %s, as a region server with that parent would.",
 			m.Address, m.Path)
 		f.advice = "If a region server runs at " + m.Address + ", set zookeeper.znode.parent to $PARENT in its " +

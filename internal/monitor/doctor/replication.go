@@ -15,47 +15,49 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// replication are the rules about peers and their queues
-// (ZKReplicationQueueStorage).
+// This file has the rules about replication (P1 to P7), and estimates whether a queue is too long for another server to
+// claim.
+
+// replication returns the rules about peers and their queues (ZKReplicationQueueStorage).
 func replication(t Thresholds) []Rule {
 	const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
-			When: figures("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
+			When: fillIn("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
 			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
 				"HDFS.",
 			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
 				"for ClaimReplicationQueuesProcedure in its log. Before that, a region server claims them when it " +
 				"starts, so restart one.",
-			look: &look{repaired: true, check: unclaimed},
+			check: &check{ifRunning: true, find: unclaimed},
 		},
 		{
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned, outage: cannotCause,
-			When:        figures("A queue has outlived its peer by %v.", t.Orphaned),
+			When:        fillIn("A queue has outlived its peer by %v.", t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
 			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
 				"shell`, and find out whether the peer was removed on purpose: only these queues say which edits it " +
 				"lacks. If it was, HBCK2's README describes the cleanup under \"replication\".",
-			look: &look{check: orphans},
+			check: &check{find: orphans},
 		},
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
-			When: figures("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
+			When: fillIn("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
 				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
 			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
 				"other cluster falls behind.",
 			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
 				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
 				"there?" + keepPeer,
-			look: &look{check: stalled},
+			check: &check{find: stalled},
 		},
 		{
 			ID: "P4", Name: "queue-claimed-often", Severity: Info, outage: cannotCause,
-			When:        figures("A queue has passed through more than %v servers.", t.Claims),
+			When:        fillIn("A queue has passed through more than %v servers.", t.Claims),
 			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each time. Servers die faster than they ship their edits.",
 			Advice:      "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like any other.",
-			look:        &look{check: claimedOften},
+			check:       &check{find: claimedOften},
 		},
 		{
 			ID: "P5", Name: "queues-left-behind", Severity: Info, outage: cannotCause,
@@ -64,7 +66,7 @@ func replication(t Thresholds) []Rule {
 				"ships them.",
 			Advice: "Check whether MigrateReplicationQueueFromZkToTableProcedure has finished: look in `list_procedures` of `hbase shell`, and in the master's log. It " +
 				"waits until no region server of an earlier version is left.",
-			look: &look{check: leftBehind},
+			check: &check{find: leftBehind},
 		},
 		{
 			ID: "P6", Name: "peers-need-quorum", Severity: Info, outage: cannotCause,
@@ -74,11 +76,11 @@ func replication(t Thresholds) []Rule {
 			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
 				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
 				"add " + textfmt.SilenceOption("P6") + " afterwards.",
-			look: &look{check: needQuorum},
+			check: &check{find: needQuorum},
 		},
 		{
 			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning, outage: canCause,
-			When: figures("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
+			When: fillIn("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
 				"quorum would refuse the claim.", t.ListingWarning),
 			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +
 				"single request. If that is too long for the quorum, all region servers abort in turn. The doctor " +
@@ -88,26 +90,28 @@ func replication(t Thresholds) []Rule {
 				"the quorum (" + textfmt.ServeFlags("--jute-maxbuffer") + ") and then in " +
 				"HBASE_OPTS (`-Djute.maxbuffer=16777216`). A ZooKeeper " +
 				"does not report its setting, so there, add " + textfmt.SilenceOption("P7") + " afterwards." + keepPeer,
-			look: &look{check: longQueues},
+			check: &check{find: longQueues},
 		},
 	}
 }
 
-// backlog is several queues together.
+// backlog sums up several queues.
 type backlog struct {
 	queues, wals int
-	since        time.Time // the zero time for when it is first seen
+	since        time.Time // as in finding
 	znodes       []string
 	claimedBy    string
 }
 
-// String gives "3 queues with 17 WALs".
+// String returns a text such as "3 queues with 17 WALs".
 func (b *backlog) String() string {
 	return count(b.queues, "queue", "queues") + " with " + count(b.wals, "WAL", "WALs")
 }
 
-// addBacklogs adds a finding for each subject that pick gives to queues.
-func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, ok bool), message func(subject string, b *backlog) string) {
+// addBacklogs groups the queues by the subject that pick returns, and adds a finding for each group.
+func (x *evaluation) addBacklogs(
+	pick func(*hbasemodel.Queue) (subject string, ok bool), message func(subject string, b *backlog) string,
+) {
 	all := map[string]*backlog{}
 	for _, q := range x.Snapshot.Replication.Queues.Rows {
 		subject, ok := pick(q)
@@ -121,7 +125,7 @@ func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, 
 		}
 		b.queues++
 		b.wals += q.Size()
-		b.znodes = few(append(b.znodes, q.Origin.Path))
+		b.znodes = capPaths(append(b.znodes, q.Origin.Path))
 		b.claimedBy = cmp.Or(q.ClaimedBy, b.claimedBy)
 	}
 	for _, subject := range slices.Sorted(maps.Keys(all)) {
@@ -131,7 +135,7 @@ func (x *examination) addBacklogs(pick func(*hbasemodel.Queue) (subject string, 
 	}
 }
 
-func unclaimed(x *examination) {
+func unclaimed(x *evaluation) {
 	pick := func(q *hbasemodel.Queue) (string, bool) { return q.Owner, !q.OwnerLives && !x.version3() }
 	x.addBacklogs(pick, func(owner string, b *backlog) string {
 		at := slices.IndexFunc(x.Snapshot.Departures.Rows, func(d *hbasemodel.Leaver) bool {
@@ -151,7 +155,7 @@ func unclaimed(x *examination) {
 	})
 }
 
-func orphans(x *examination) {
+func orphans(x *evaluation) {
 	if n := x.Snapshot.Cluster.Counts; n.PeersUnknown && n.Queues > 0 {
 		x.skip("", "HBase may keep its peers in files, and no master has listed them")
 	}
@@ -165,7 +169,7 @@ func orphans(x *examination) {
 	})
 }
 
-func stalled(x *examination) {
+func stalled(x *evaluation) {
 	disabled, shipping := map[string]bool{}, map[string]bool{}
 	for _, p := range x.Snapshot.Replication.Peers.Rows {
 		disabled[p.ID] = p.StateOrigin != nil && p.StateOrigin.Err == nil && p.State == payload.PeerDisabled
@@ -179,16 +183,16 @@ func stalled(x *examination) {
 		return fmt.Sprintf("%s is disabled and has %s", peer, b)
 	})
 	still := func(q *hbasemodel.Queue) (string, bool) {
-		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.standsStill(q)
+		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.isStalled(q)
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
 		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, textfmt.Duration(x.t.StalePosition), b)
 	})
 }
 
-// standsStill reports whether a queue has a WAL that was closed long ago, and from which nothing is being shipped. An
+// isStalled reports whether a queue has a WAL that was closed long ago, and from which nothing is being shipped. An
 // open WAL proves nothing, because it may have no new edits. With MultiWAL, each group has an open one.
-func (x *examination) standsStill(q *hbasemodel.Queue) bool {
+func (x *evaluation) isStalled(q *hbasemodel.Queue) bool {
 	claimed := len(q.RecoveredFrom) > 0 // then all its WALs are closed
 	if q.Backlog != nil {
 		return (claimed || q.Size() > 1) && millis(q.Backlog.LagMs) >= x.t.StalePosition
@@ -208,7 +212,7 @@ func (x *examination) standsStill(q *hbasemodel.Queue) bool {
 	return false
 }
 
-func claimedOften(x *examination) {
+func claimedOften(x *evaluation) {
 	for _, q := range x.Snapshot.Replication.Queues.Rows {
 		if n := len(q.RecoveredFrom); n > x.t.Claims {
 			x.add(finding{
@@ -220,12 +224,12 @@ func claimedOften(x *examination) {
 	}
 }
 
-// version3 says that the region servers run 3.x, which ships nothing from here.
-func (x *examination) version3() bool {
+// version3 reports whether the region servers run HBase 3, which ships nothing from queues in ZooKeeper.
+func (x *evaluation) version3() bool {
 	return x.Snapshot.Cluster.Flavour == hbasemodel.Flavour3 && !x.Snapshot.Cluster.FlavourGuessed
 }
 
-func leftBehind(x *examination) {
+func leftBehind(x *evaluation) {
 	all := func(q *hbasemodel.Queue) (string, bool) {
 		return x.path("replication/rs"), x.version3() && q.Backlog == nil
 	}
@@ -234,7 +238,7 @@ func leftBehind(x *examination) {
 	})
 }
 
-func needQuorum(x *examination) {
+func needQuorum(x *evaluation) {
 	peers := x.Snapshot.Replication.Peers.Rows
 	if len(peers) == 0 || x.version3() {
 		return
@@ -269,16 +273,17 @@ func claimOf(q *hbasemodel.Queue) claim {
 func (c claim) wals() int64  { return int64(c.queue.Size()) }
 func (c claim) bytes() int64 { return c.wals() * c.request }
 
-// maxMulti returns the longest claim that the quorum accepts. One that does not say is assumed to have its defaults.
-func (x *examination) maxMulti() int64 {
+// maxMulti returns the size of the largest claim that the quorum accepts. A quorum that does not report its limit is
+// assumed to have its defaults.
+func (x *evaluation) maxMulti() int64 {
 	if x.About.Kind == "hquorum" && x.About.MaxBuffer == 0 {
-		return max(x.buffer(), 4<<20)
+		return max(x.maxBuffer(), 4<<20)
 	}
-	return max(x.buffer(), int64(x.About.MaxMulti))
+	return max(x.maxBuffer(), int64(x.About.MaxMulti))
 }
 
-// longQueues looks at the largest claim for each peer.
-func longQueues(x *examination) {
+// longQueues checks the largest claim for each peer.
+func longQueues(x *evaluation) {
 	largest := map[string]claim{}
 	for _, q := range x.Snapshot.Replication.Queues.Rows {
 		peer, c := "peer "+q.Peer, claimOf(q)
@@ -289,7 +294,7 @@ func longQueues(x *examination) {
 	}
 	for _, peer := range slices.Sorted(maps.Keys(largest)) {
 		c := largest[peer]
-		accepted, readable := x.maxMulti()/c.request, x.buffer()/c.reply
+		accepted, readable := x.maxMulti()/c.request, x.maxBuffer()/c.reply
 		if float64(c.wals()) <= x.t.ListingWarning*float64(min(accepted, readable)) {
 			continue
 		}

@@ -9,9 +9,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-var masterAilments = []ailment{
+var masterCases = []ruleCase{
 	{
-		rule: "M1", how: "another session deletes the znode, and another server keeps the master's", wait: 94 * time.Second,
+		rule: "M1", how: "another session deletes the znode, and another server keeps the master's",
+		wait: 94 * time.Second,
 		cause: func(p *cluster) {
 			p.others = []hbasemodel.Session{{ID: activeSession, TimeoutMs: 90_000}}
 			p.leave("master", hbasemodel.CauseDeleted, 7)
@@ -113,7 +114,7 @@ func TestAJobMayShareAnAddressAndHaveAShortTimeout(t *testing.T) {
 	}
 }
 
-var serverAilments = []ailment{
+var serverCases = []ruleCase{
 	{
 		rule: "R2", how: "another session deletes the znode",
 		cause: func(p *cluster) {
@@ -191,7 +192,9 @@ var serverAilments = []ailment{
 		cause: func(p *cluster) {
 			p.changes[2] = func(s *hbasemodel.Session) { s.Heard, s.Connected = p.now.Add(-70*time.Second), false }
 		},
-		subject: rs[1].String(), says: []string{"silent for 70 s, and its session timeout is 90 s", "It has no connection"},
+		subject: rs[1].String(), says: []string{
+			"silent for 70 s, and its session timeout is 90 s", "It has no connection",
+		},
 		cure: func(p *cluster) { delete(p.changes, 2) },
 	},
 	{

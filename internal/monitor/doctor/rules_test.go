@@ -12,13 +12,13 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// ailment is a way to fall ill that the scenarios in internal/cli/testdata do not play.
-type ailment struct {
+// ruleCase is a way to make a rule fire that the scenarios in internal/cli/testdata do not cover.
+type ruleCase struct {
 	rule  string
 	how   string
 	cause func(*cluster)
-	// wait is how long it takes until it counts, beyond Rule.For; where it is
-	// negative it counts sooner.
+	// wait is how long it takes, beyond Rule.For, until the finding is raised. If it is negative, the finding is raised
+	// sooner.
 	wait time.Duration
 	// severity is the rule's if it is empty.
 	severity Severity
@@ -27,11 +27,11 @@ type ailment struct {
 	cure     func(*cluster)
 }
 
-var ailments = slices.Concat(
-	masterAilments, serverAilments, probedAilments, metaAilments, workAilments, replicationAilments, otherAilments,
+var ruleCases = slices.Concat(
+	masterCases, serverCases, probedCases, metaCases, workCases, replicationCases, otherCases,
 )
 
-var metaAilments = []ailment{
+var metaCases = []ruleCase{
 	{
 		rule: "T1", how: "its server restarts",
 		cause: func(p *cluster) {
@@ -61,12 +61,13 @@ var metaAilments = []ailment{
 // task is a znode below splitWAL: a SplitLogTask of state and server.
 func task(state payload.SplitState, s payload.ServerName) []byte {
 	name := []byte{0x0a, byte(len(s.Host))}
-	name = append(append(name, s.Host...), 0x10, byte(s.Port)|0x80, byte(s.Port>>7)|0x80, byte(s.Port>>14), 0x18, byte(s.StartCode)|0x80, byte(s.StartCode>>7))
+	name = append(append(name, s.Host...), 0x10, byte(s.Port)|0x80, byte(s.Port>>7)|0x80, byte(s.Port>>14), 0x18,
+		byte(s.StartCode)|0x80, byte(s.StartCode>>7))
 	body := append([]byte("PBUF"), 0x08, byte(state), 0x12, byte(len(name)))
 	return payload.Seal("regionserver:16020", append(body, name...))
 }
 
-var workAilments = []ailment{
+var workCases = []ruleCase{
 	{
 		rule: "S1", how: "the worker dies", wait: -9*time.Minute - 30*time.Second,
 		cause: func(p *cluster) {
@@ -110,8 +111,9 @@ var workAilments = []ailment{
 		cause: func(p *cluster) {
 			p.own("table-lock/t/write-master:160000000000001", tableLock(active), activeSession)
 		},
-		subject: "/hbase/table-lock/t/write-master:160000000000001", says: []string{"t has been locked by " + active.String(), "10 min"},
-		cure: func(p *cluster) { p.vanish("table-lock/t/write-master:160000000000001") },
+		subject: "/hbase/table-lock/t/write-master:160000000000001",
+		says:    []string{"t has been locked by " + active.String(), "10 min"},
+		cure:    func(p *cluster) { p.vanish("table-lock/t/write-master:160000000000001") },
 	},
 	{
 		rule: "L2", how: "by a server that is not there", wait: -9*time.Minute - 30*time.Second,
@@ -129,7 +131,7 @@ func tableLock(s payload.ServerName) []byte {
 	return payload.Seal("master:16000", append(body, name...))
 }
 
-// queue makes a replication queue of so many WALs.
+// queue makes a replication queue with the given number of WALs.
 func (p *cluster) queue(owner payload.ServerName, name string, wals int) {
 	for i := range wals {
 		p.write(fmt.Sprintf("replication/rs/%s/%s/%s.%d", owner, name, owner.Escaped(), 1000+i),
@@ -137,7 +139,7 @@ func (p *cluster) queue(owner payload.ServerName, name string, wals int) {
 	}
 }
 
-var replicationAilments = []ailment{
+var replicationCases = []ruleCase{
 	{
 		rule: "P3", how: "nothing is shipped", wait: 30 * time.Minute,
 		cause:   func(p *cluster) { p.peer(); p.queue(rs[1], "1", 2) },
@@ -148,7 +150,7 @@ var replicationAilments = []ailment{
 	},
 }
 
-var otherAilments = []ailment{
+var otherCases = []ruleCase{
 	{
 		rule: "B1", how: "6,000 long names",
 		cause: func(p *cluster) {
@@ -172,7 +174,9 @@ var otherAilments = []ailment{
 	{
 		rule: "B3", how: "a session with too many watches",
 		cause: func(p *cluster) {
-			p.watches = &hbasemodel.Watches{Total: 10_001, BySession: []hbasemodel.SessionCount{{Session: 1, Count: 10_001}}}
+			p.watches = &hbasemodel.Watches{
+				Total: 10_001, BySession: []hbasemodel.SessionCount{{Session: 1, Count: 10_001}},
+			}
 		},
 		subject: "session 0x1", says: []string{"(region-server from 10.0.0.1:40000)", "10001 watches"},
 		cure: func(p *cluster) { p.watches = &hbasemodel.Watches{} },
@@ -216,14 +220,14 @@ var otherAilments = []ailment{
 	},
 }
 
-// Every rule finds what it is for, when it has lasted, and not before; it says so
-// once, and takes it back.
-func TestAilments(t *testing.T) {
+// Each rule fires when its condition has lasted long enough, and not before. The finding is raised once, and cleared
+// when the cause is gone.
+func TestEachRuleIsRaisedOnceAndCleared(t *testing.T) {
 	rules := map[string]Rule{}
 	for _, r := range Rules() {
 		rules[r.ID] = r
 	}
-	for _, a := range ailments {
+	for _, a := range ruleCases {
 		t.Run(a.rule+" "+a.how, func(t *testing.T) {
 			p := healthy(t)
 			if report := p.examine(); len(report.Anomalies)+len(report.Pending) > 0 {
@@ -314,7 +318,7 @@ func restarts(n int64, life time.Duration, cause hbasemodel.Cause) func(*cluster
 	}
 }
 
-var probedAilments = []ailment{
+var probedCases = []ruleCase{
 	{
 		rule: "R12", how: "slow", cause: restarts(5, 6*time.Minute, hbasemodel.CauseExpired), severity: Warning,
 		subject: "10.0.0.9:1", says: []string{"5 times"}, cure: func(p *cluster) { p.wait(10 * time.Minute) },
@@ -323,7 +327,9 @@ var probedAilments = []ailment{
 		rule: "A1", how: "hbase:meta does not open",
 		cause: answers(func(p *hbasemodel.Probes) {
 			p.Master.Readiness.State = hbasemodel.MasterInitializing
-			p.Master.Transitions = []hbasemodel.ProbedRegion{{Table: "hbase:meta", Encoded: "1588230740", State: "OPENING"}}
+			p.Master.Transitions = []hbasemodel.ProbedRegion{
+				{Table: "hbase:meta", Encoded: "1588230740", State: "OPENING"},
+			}
 		}),
 		subject: active.String(), says: []string{"waits for hbase:meta (region 1588230740), which is OPENING"},
 		cure: func(p *cluster) { p.vanish("master"); p.join("master", backup, backupSession) },

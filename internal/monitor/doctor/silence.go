@@ -10,14 +10,17 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
+// This file parses the entries of the option --silence: RULE, or RULE=NAME for one server, table or other subject. All
+// its functions are pure.
+
 // SilenceUsage is the option's help.
 const SilenceUsage = "checks whose findings do not count: RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE, such as P3,R13=rs7"
 
-// SilencedNames are what one rule is silenced for. An empty name stands for everything.
+// SilencedNames are the subjects for which one rule is silenced. An empty name stands for all subjects.
 type SilencedNames []string
 
-// SilenceEntries returns the entries of a list that was split at commas. The full name of a server has commas too, but no
-// rule begins with a digit.
+// SilenceEntries returns the entries of a list that was split at commas. It rejoins the full name of a server, which
+// has commas too. That is unambiguous, because no rule begins with a digit.
 func SilenceEntries(items []string) (all []string) {
 	for _, item := range items {
 		item = strings.TrimSpace(item)
@@ -32,7 +35,7 @@ func SilenceEntries(items []string) (all []string) {
 
 func startsWithDigit(text string) bool { return text != "" && '0' <= text[0] && text[0] <= '9' }
 
-// SilencedBy returns the names for which a list silences the rule with an ID and a name.
+// SilencedBy returns the subjects for which a list silences the rule with the given ID and name.
 func SilencedBy(items []string, id, name string) (all SilencedNames) {
 	for _, entry := range SilenceEntries(items) {
 		rule, subject, _ := strings.Cut(entry, "=")
@@ -49,8 +52,8 @@ func (n SilencedNames) Has(subject string) bool {
 	return slices.ContainsFunc(n, func(name string) bool { return SilenceMatches(name, subject) })
 }
 
-// SilenceMatches reports whether a name stands for a subject. A server also goes by its host, or by the first label of that,
-// with or without its port.
+// SilenceMatches reports whether a name matches a subject. A server is also matched by its host name, or by the first
+// label of that name, with or without its port.
 func SilenceMatches(name, subject string) bool {
 	if name == "" || strings.TrimPrefix(name, "default:") == subject {
 		return true

@@ -10,7 +10,7 @@ import (
 
 // Each finding is silenced by its subject and by its cluster. Any other name is reported.
 func TestSubjectsSilence(t *testing.T) {
-	for _, a := range ailments {
+	for _, a := range ruleCases {
 		for name, want := range map[string]int{a.subject: 0, "/hbase": 0, "nobody": 1} {
 			p, entry := healthy(t), a.rule+"="+name
 			examine := func() *Report {
@@ -62,7 +62,7 @@ func TestFormsOfAName(t *testing.T) {
 	}
 }
 
-func TestWarnings(t *testing.T) {
+func TestSilenceWarnsOfPatternsAndMissingCommas(t *testing.T) {
 	for entry, want := range map[string]int{"A5=tmp_*": 1, "R13=rs7 P6": 1, "P3=peer 1": 0, "R13= rs7": 0} {
 		if got := SilenceWarnings([]string{entry}); len(got) != want {
 			t.Errorf("Warnings(%q) = %q; want %d", entry, got, want)

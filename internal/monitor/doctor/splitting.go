@@ -10,13 +10,13 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// splitting are the rules about work that servers do together: WALs of the dead
-// that are split, snapshots and flushes.
+// splitting returns the rules about work that servers coordinate through znodes: the splitting of dead servers' WALs,
+// snapshots and flushes.
 func splitting(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "S1", Name: "split-task-stuck", Severity: Warning, For: t.SplitTask, outage: canCause,
-			When: figures("A task has made no progress for %v, or has waited %v for a dead server, or more than %v "+
+			When: fillIn("A task has made no progress for %v, or has waited %v for a dead server, or more than %v "+
 				"RESCAN znodes are left over.", t.SplitTask, t.DeadWorker, t.Rescans),
 			Explanation: "The WAL of a dead server waits to be split, and until then the server's regions stay offline. A worker renews its task while it works, and the master " +
 				"gives the task of a dead worker to another one. HBase 2.4 and later split by procedures by default, so tasks there were left behind.",
@@ -24,22 +24,22 @@ func splitting(t Thresholds) []Rule {
 				"active and does not reassign anything, look for SplitLogManager in its log. Leave a task in place " +
 				"while its WAL is in HDFS. If the WALs are gone, the tasks are harmless: add " +
 				textfmt.SilenceOption("S1=TASK") + ".",
-			look: &look{repaired: true, check: stuckSplits},
+			check: &check{ifRunning: true, find: stuckSplits},
 		},
 		{
 			ID: "S2", Name: "procedure-barrier-stuck", Severity: Warning, For: t.Barrier, outage: cannotCause,
-			When: figures("A snapshot or flush has waited %v for a live server, or %v for a dead one.",
+			When: fillIn("A snapshot or flush has waited %v for a live server, or %v for a dead one.",
 				t.Barrier, t.DeadWorker),
 			Explanation: "A snapshot or flush waits for servers that have joined it and have not reported. The coordinator waits for all of them, up to " +
 				"hbase.snapshot.master.timeout.millis, but a dead server never reports.",
 			Advice: "To see which servers are missing, run `hquorum procedures`. Look in the logs of those servers. " +
 				"A master clears these znodes when it becomes active. Take the snapshot again after that.",
-			look: &look{repaired: true, check: stuckBarriers},
+			check: &check{ifRunning: true, find: stuckBarriers},
 		},
 	}
 }
 
-func stuckSplits(x *examination) {
+func stuckSplits(x *evaluation) {
 	rescans, oldest := 0, (*hbasemodel.SplitTask)(nil)
 	leftBehind := x.Snapshot.SplitTasks.Keeping.Reason
 	for _, s := range x.Snapshot.SplitTasks.Rows {
@@ -79,7 +79,7 @@ func stuckSplits(x *examination) {
 	}
 }
 
-func stuckBarriers(x *examination) {
+func stuckBarriers(x *evaluation) {
 	for _, p := range x.Snapshot.Procedures.Rows {
 		if p.Aborted {
 			continue
@@ -90,20 +90,20 @@ func stuckBarriers(x *examination) {
 				continue
 			}
 			waiting = append(waiting, member)
-			if s, err := payload.ParseServerName(member); err == nil && !x.lives(s) {
+			if s, err := payload.ParseServerName(member); err == nil && !x.isLive(s) {
 				dead = append(dead, member)
 			}
 		}
 		f := finding{subject: string(p.Kind) + " " + p.Name, znodes: []string{p.Origin.Path}}
 		switch {
 		case len(dead) > 0:
-			f.summary = fmt.Sprintf("The %s %s waits for %s", p.Kind, p.Name, some(dead))
+			f.summary = fmt.Sprintf("The %s %s waits for %s", p.Kind, p.Name, listSome(dead))
 			f.detail = " A dead server will never report."
 			f.hold = x.t.DeadWorker
 		case len(waiting) > 0:
 			f.since = p.Since
 			f.summary = fmt.Sprintf("The %s %s waits for %d of its %s: %s",
-				p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), some(waiting))
+				p.Kind, p.Name, len(waiting), count(len(p.Acquired), "server", "servers"), listSome(waiting))
 		case p.Origin.Err != nil:
 			f.summary = fmt.Sprintf("HBase cannot read the %s %s: %s", p.Kind, p.Name, p.Origin.Problem)
 		default:

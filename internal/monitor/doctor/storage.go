@@ -12,7 +12,10 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 )
 
-// These are the cures for an external etcd, which only its administrator can apply.
+// This file has the checks of the quorum's disks, of its etcd and of its members' readiness. members.go declares their
+// rules.
+
+// These are the remedies for an external etcd, which only its administrator can apply.
 const (
 	freeEtcd = "Run `etcdctl compact` at the current revision, and `etcdctl defrag` on one member at a time. Before " +
 		"the leader's turn, run `etcdctl move-leader`. If that frees too little, raise quota-backend-bytes" +
@@ -51,9 +54,10 @@ func notReady(m *membership.Membership, _ time.Time) (all []finding) {
 	ready := func(m membership.Member) bool { return m.Up && !m.Condition.Has(membership.Unready) }
 	slowEtcd := slices.ContainsFunc(m.Etcd, func(e membership.EtcdMember) bool { return e.DiskProblem != "" })
 	for _, member := range m.Members {
-		// On slow disks, late answers come and go. They are no news until the member disconnects its clients.
+		// On slow disks, late answers come and go. They are not reported until the member disconnects its clients.
 		c := member.Condition
-		onlySlow := (slowEtcd || c.Has(membership.BadDisk)) && c.State == membership.Serving && !c.Has(membership.Standby)
+		onlySlow := (slowEtcd || c.Has(membership.BadDisk)) && c.State == membership.Serving &&
+			!c.Has(membership.Standby)
 		if !c.Has(membership.Unexplained) || !member.Up || m.Survives < 0 || onlySlow {
 			continue
 		}
@@ -74,15 +78,16 @@ func badDisks(m *membership.Membership, now time.Time) []finding {
 	all := eachServer(diskProblem, "Keep other programs away from the disk of that etcd member, or replace it. If "+
 		"the member leads, run `etcdctl move-leader` first.")(m, now)
 	for i, f := range all {
-		if slices.ContainsFunc(m.Members, func(m membership.Member) bool { return m.Name == f.subject && cramped(m) }) {
+		needsSpace := func(m membership.Member) bool { return m.Name == f.subject && lowOnSpace(m) }
+		if slices.ContainsFunc(m.Members, needsSpace) {
 			all[i].advice = "Free some space on the disk of --data-dir, but delete nothing below etcd/."
 		}
 	}
 	return all
 }
 
-// cramped reports whether a member is short of space. A DiskFree of 0 may also mean that it is not known.
-func cramped(m membership.Member) bool {
+// lowOnSpace reports whether a member is short of space. A DiskFree of 0 may also mean that it is not known.
+func lowOnSpace(m membership.Member) bool {
 	return m.DiskFree > 0 && m.DiskFree < minDiskFreeBytes || m.Condition.Has(membership.DiskFull)
 }
 
@@ -144,7 +149,7 @@ func endpointsStale(m *membership.Membership, _ time.Time) []finding {
 		summary: "--etcd-endpoints does not match etcd's members: " + strings.Join(faults, ", ")}}
 }
 
-// eachServer is eachMember for a problem that the members of an external etcd can have, too. advice is for those.
+// eachServer is like eachMember, but also checks the members of an external etcd. advice applies to those.
 func eachServer(
 	problem func(membership.Member, time.Time) string, advice string,
 ) func(*membership.Membership, time.Time) []finding {

@@ -11,11 +11,13 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// count gives "1 table" or "3 tables".
+// This file has the helpers that format the texts of findings.
+
+// count returns "1 table" or "3 tables".
 func count(n int, one, many string) string { return textfmt.Count(n, one, many) }
 
-// some lists the first three items, and counts the rest.
-func some(items []string) string {
+// listSome lists the first three items, and counts the rest.
+func listSome(items []string) string {
 	const most = 3
 	if len(items) <= most {
 		return strings.Join(items, ", ")
@@ -23,8 +25,8 @@ func some(items []string) string {
 	return strings.Join(items[:most], ", ") + " and " + textfmt.Number(len(items)-most) + " more"
 }
 
-// short returns host:port for the name of a server. Only where two processes have to be told apart does the start
-// code help.
+// short returns host:port for the name of a server. The start code is useful only to distinguish two processes at one
+// address.
 func short(name string) string {
 	if s, err := payload.ParseServerName(name); err == nil {
 		return s.Address()
@@ -49,7 +51,7 @@ func departed(d *hbasemodel.Leaver) string {
 	return " " + d.Server.Address() + " " + departureVerb(d) + "."
 }
 
-// departureVerb says how one or more servers left.
+// departureVerb describes how one or more servers left.
 func departureVerb(d *hbasemodel.Leaver) string {
 	switch {
 	case d.Crashed, d.Exit != "", !d.Failed():
@@ -64,16 +66,16 @@ func departureVerb(d *hbasemodel.Leaver) string {
 	return "left"
 }
 
-// endsAfter completes the advice of a rule about an event, which nobody can undo.
+// endsAfter returns the last sentence of the advice for a rule about a past event, whose finding clears only with time.
 func endsAfter(d time.Duration) string {
 	return " The problem clears " + textfmt.Duration(d) + " after it last occurred."
 }
 
-// few bounds a list of paths.
-func few(paths []string) []string { return paths[:min(len(paths), 20)] }
+// capPaths returns at most the first 20 paths.
+func capPaths(paths []string) []string { return paths[:min(len(paths), 20)] }
 
-// ongoing says for how long something has lasted that goes on. It counts minutes as soon as it can: whoever watches is
-// told of each change.
+// ongoing formats how long a condition has lasted so far. Above two minutes it shows whole minutes, because each change
+// of a message notifies all subscribers.
 func ongoing(d time.Duration) string {
 	if d > 2*time.Minute {
 		d = d.Truncate(time.Minute)
@@ -81,10 +83,10 @@ func ongoing(d time.Duration) string {
 	return textfmt.Duration(d)
 }
 
-// millis gives a duration of that many milliseconds.
+// millis converts milliseconds to a duration.
 func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// later gives the later of two times.
+// later returns the later of two times.
 func later(a, b time.Time) time.Time {
 	if a.Before(b) {
 		return b
@@ -92,8 +94,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// figures fills thresholds into a rule's text. A float is a share, and appears as a percentage.
-func figures(text string, values ...any) string {
+// fillIn formats thresholds into a rule's text. A float is a share, and appears as a percentage.
+func fillIn(text string, values ...any) string {
 	for i, value := range values {
 		switch v := value.(type) {
 		case time.Duration:

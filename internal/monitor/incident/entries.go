@@ -12,7 +12,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// describeReadiness says when a master that became active was ready. It returns "" if that is not known. r may be nil.
+// This file turns groups of similar events into the entries that users read.
+
+// describeReadiness describes when a master that became active was ready. It returns "" if that is not known. r may be
+// nil.
 func describeReadiness(r *hbasemodel.Readiness) string {
 	switch {
 	case r != nil && r.State != hbasemodel.MasterReady:
@@ -23,13 +26,13 @@ func describeReadiness(r *hbasemodel.Readiness) string {
 	return r.String()
 }
 
-// likeness returns a key that is equal for events that can share an entry, or "" if the event needs its own.
-func (e event) likeness() string {
+// groupKey returns a key that is equal for events that can share an entry, or "" if the event needs its own.
+func (e event) groupKey() string {
 	switch {
 	case e.left != nil:
 		return serverstate.Fate(e.left)
-	case e.problem() != nil:
-		return e.row.Words + e.problem().Rule + e.problem().Subject
+	case e.finding() != nil:
+		return e.row.Words + e.finding().Rule + e.finding().Subject
 	case e.row != nil:
 		return e.row.Words
 	}
@@ -40,7 +43,7 @@ func (e event) likeness() string {
 func fold(events []event, pause time.Duration) (groups [][]event) {
 	open := map[string]int{}
 	for _, e := range events {
-		key := e.likeness()
+		key := e.groupKey()
 		at, known := open[key]
 		if !known || key == "" || e.from.Sub(groups[at][len(groups[at])-1].from) > pause {
 			at, groups = len(groups), append(groups, nil)
@@ -50,7 +53,7 @@ func fold(events []event, pause time.Duration) (groups [][]event) {
 	return groups
 }
 
-// entry words a group of similar events.
+// entry describes a group of similar events.
 func (f *Facts) entry(group ...event) apitypes.Entry {
 	switch e := group[0]; {
 	case e.left != nil:
@@ -67,7 +70,8 @@ func (f *Facts) entry(group ...event) apitypes.Entry {
 	return rowsEntry(group)
 }
 
-// repeats returns words such as " (3 times in 5 min)", or "" if each of so many subjects had one event at that time.
+// repeats returns a text such as " (3 times in 5 min)". It returns "" if each subject had one event, and all fall
+// within burstInterval.
 func repeats(group []event, subjects int) string {
 	span := group[len(group)-1].from.Sub(group[0].from)
 	if subjects == len(group) && span <= burstInterval {
@@ -130,7 +134,7 @@ func (g gap) sentence() string {
 	return textfmt.Capitalize(string(g))
 }
 
-// length says how long something lasted within the incident.
+// length formats how long something lasted within the incident.
 func (f *Facts) length(from, until time.Time) string {
 	if until.Equal(forever) {
 		return textfmt.Duration(max(f.To.Sub(from), 0)) + " so far"
@@ -138,7 +142,7 @@ func (f *Facts) length(from, until time.Time) string {
 	return textfmt.Duration(max(until.Sub(from), 0))
 }
 
-// lengths returns words such as " for 2 s and 3 s".
+// lengths returns a text such as " for 2 s and 3 s".
 func (f *Facts) lengths(gaps []event) string {
 	var all []string
 	var total time.Duration
@@ -214,7 +218,7 @@ func EntryOf(h *apitypes.DescribedEvent) apitypes.Entry {
 	case h.Over.IsZero():
 	case h.EndUnseen:
 		e.Text += " (last seen after " + length + ")"
-	case h.Kind == hbasemodel.QuorumTrouble: // the counters say neither when it began nor how long it took
+	case h.Kind == hbasemodel.QuorumTrouble: // the counters show neither when it began nor how long it took
 		e.Text += " (at some point in the next " + length + ")"
 	default:
 		e.Text += " (resolved after " + length + ")"

@@ -14,10 +14,13 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// forever is the end of what is not over.
+// This file defines the event, the unit from which outages and routine work are built, and the predicates that classify
+// events. It also derives the gaps: periods without an active master or without hbase:meta.
+
+// forever is the end time of something that has not ended.
 var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// event is anything that has a place in the story. It has exactly one of the fields after until.
+// event is anything that appears in the event log. Exactly one of the fields after until is set.
 type event struct {
 	from, until time.Time
 
@@ -53,7 +56,7 @@ func (f *Facts) events(rows []apitypes.DescribedEvent) (all []event) {
 	return sorted(all)
 }
 
-// departures returns an event for each server that left. That of a region server lasts while the server is missed.
+// departures returns an event for each server that left. A region server's event lasts until the server is back.
 func (f *Facts) departures(rows []apitypes.DescribedEvent) (all []event) {
 	missing, joined := serverstate.Missing(f.Snapshot, f.To), map[string][]time.Time{}
 	for _, h := range rows {
@@ -61,7 +64,7 @@ func (f *Facts) departures(rows []apitypes.DescribedEvent) (all []event) {
 			joined[h.Server.Address()] = append(joined[h.Server.Address()], h.Time)
 		}
 	}
-	for _, l := range slices.Backward(f.leavers()) {
+	for _, l := range slices.Backward(f.departed()) {
 		e := event{from: earlier(stoppedWorking(l, rows), l.Left), until: l.Left, left: l}
 		if back := slices.IndexFunc(joined[address(l)], e.from.Before); back >= 0 {
 			e.until = later(l.Left, joined[address(l)][back])
@@ -73,10 +76,11 @@ func (f *Facts) departures(rows []apitypes.DescribedEvent) (all []event) {
 	return all
 }
 
-// stoppedWorking is lastSign. If the quorum does not tell that, it is when the doctor last found the server silent.
+// stoppedWorking is like lastSignOfLife. If the quorum does not report why the server left, it returns the start of the
+// finding that the server did not answer.
 func stoppedWorking(l *hbasemodel.Leaver, rows []apitypes.DescribedEvent) time.Time {
 	if l.Cause != hbasemodel.CauseUnknown {
-		return lastSign(l)
+		return lastSignOfLife(l)
 	}
 	for _, h := range rows { // the earliest first
 		silent := h.Finding != nil && h.Finding.Rule == "C1" && h.Finding.Subject == l.Server.String()
@@ -87,8 +91,8 @@ func stoppedWorking(l *hbasemodel.Leaver, rows []apitypes.DescribedEvent) time.T
 	return l.Left
 }
 
-// leavers returns the servers that left during the incident, the latest first.
-func (f *Facts) leavers() []*hbasemodel.Leaver {
+// departed returns the servers that left during the incident, the latest first.
+func (f *Facts) departed() []*hbasemodel.Leaver {
 	before := func(l *hbasemodel.Leaver) bool { return l.Left.Before(f.From) }
 	return slices.DeleteFunc(slices.Clone(f.Snapshot.Departures.Rows), before)
 }
@@ -109,6 +113,7 @@ func endOf(m membership.MemberEvent, next []membership.MemberEvent) time.Time {
 	return forever
 }
 
+// sorted sorts events by their start, in place.
 func sorted(events []event) []event {
 	slices.SortStableFunc(events, func(a, b event) int { return a.from.Compare(b.from) })
 	return events
@@ -143,8 +148,8 @@ func (e event) is(kinds ...hbasemodel.EventKind) bool {
 	return e.row != nil && slices.Contains(kinds, e.row.Kind)
 }
 
-// problem returns the doctor's finding, or nil if the event is something else.
-func (e event) problem() *doctor.Anomaly {
+// finding returns the doctor's finding, or nil if the event is something else.
+func (e event) finding() *doctor.Anomaly {
 	if e.row == nil {
 		return nil
 	}
@@ -153,7 +158,7 @@ func (e event) problem() *doctor.Anomaly {
 
 // rule returns the rule of the doctor's finding, or "" if the event is something else.
 func (e event) rule() string {
-	if a := e.problem(); a != nil {
+	if a := e.finding(); a != nil {
 		return a.Rule
 	}
 	return ""
@@ -165,11 +170,11 @@ func (e event) same(other event) bool {
 		e.from.Equal(other.from)
 }
 
-func (e event) consequence() bool { return e.problem() != nil && e.problem().Cause != "" }
+func (e event) consequence() bool { return e.finding() != nil && e.finding().Cause != "" }
 
-// bystander reports whether the event is a warning that cannot cause an outage, and that no other finding explains.
-func (e event) bystander() bool {
-	a := e.problem()
+// harmless reports whether the event is a warning that cannot cause an outage, and that no other finding explains.
+func (e event) harmless() bool {
+	a := e.finding()
 	return a != nil && a.Severity != doctor.Critical && a.Cause == "" && !doctor.CanCauseOutage(a.Rule)
 }
 
@@ -181,7 +186,7 @@ func (e event) restored() bool { return e.left != nil && serverstate.Restored(e.
 
 // foreshadowedBy reports whether a departure follows a finding about the same server, or the loss of one like it.
 func (e event) foreshadowedBy(before event) bool {
-	if a := before.problem(); a != nil {
+	if a := before.finding(); a != nil {
 		return slices.Contains(a.Znodes, e.left.Path)
 	}
 	return before.left != nil && (before.left.Role == hbasemodel.RoleRegionServer) ==
@@ -191,8 +196,8 @@ func (e event) foreshadowedBy(before event) bool {
 // severity returns "" unless the event is a failure.
 func (e event) severity() doctor.Severity {
 	switch m := e.member; {
-	case e.problem() != nil:
-		return e.problem().Severity
+	case e.finding() != nil:
+		return e.finding().Severity
 	case e.left != nil && e.left.Failed(): // outside a rolling restart, a master may well have crashed
 		return doctor.Warning
 	case m == nil || memberTone(*m) != apitypes.Bad || m.Kind == membership.MemberRestored:
@@ -208,9 +213,10 @@ func (e event) stopsQuorum() bool { return e.member != nil && e.severity() == do
 
 func (e event) failure() bool { return e.severity() != "" }
 
-// unusual reports whether the event is bad news, although it is no failure.
+// unusual reports whether the event is bad news, but not a failure.
 func (e event) unusual() bool {
-	return !e.failure() && (e.row != nil && e.row.Tone == apitypes.Bad || e.member != nil && memberTone(*e.member) == apitypes.Bad)
+	return !e.failure() &&
+		(e.row != nil && e.row.Tone == apitypes.Bad || e.member != nil && memberTone(*e.member) == apitypes.Bad)
 }
 
 // recovery reports whether a server has taken up work.
@@ -230,13 +236,13 @@ func (e event) change() bool {
 
 // touches reports whether the event is a client's change of a znode that a finding names, or of an ancestor.
 func (e event) touches(finding event) bool {
-	a := finding.problem()
+	a := finding.finding()
 	return a != nil && e.is(hbasemodel.ZnodeChanged) && slices.ContainsFunc(a.Znodes, func(znode string) bool {
 		return strings.HasPrefix(znode+"/", e.row.Origin.Path+"/")
 	})
 }
 
-// gap is something that clients had to do without.
+// gap is a service that was unavailable to clients for a while.
 type gap string
 
 const (
@@ -251,7 +257,7 @@ func masterGaps(s *hbasemodel.Snapshot) (gaps []event) {
 		if l.Role != hbasemodel.RoleMaster {
 			continue
 		}
-		g := event{from: lastSign(l), until: forever, gap: noMaster}
+		g := event{from: lastSignOfLife(l), until: forever, gap: noMaster}
 		for _, t := range s.Terms.Rows { // the latest first
 			if t.Since.After(l.Since) || t.Since.Equal(l.Since) && t.Epoch > l.Czxid {
 				g.until = t.Since
@@ -267,7 +273,7 @@ func metaGaps(s *hbasemodel.Snapshot, rows []apitypes.DescribedEvent) (gaps []ev
 	left := map[string]time.Time{}
 	for _, l := range s.Departures.Rows {
 		if l.Role == hbasemodel.RoleRegionServer {
-			left[l.Server.String()] = lastSign(l)
+			left[l.Server.String()] = lastSignOfLife(l)
 		}
 	}
 	var closed time.Time // when it last left the state OPEN; zero if it is open
@@ -305,8 +311,8 @@ func metaGaps(s *hbasemodel.Snapshot, rows []apitypes.DescribedEvent) (gaps []ev
 	return gaps
 }
 
-// metaFailed returns when an outage of hbase:meta began that its znodes show from a time on. The doctor's calls may
-// have failed earlier, because a server that aborts stops serving long before it leaves.
+// metaFailed returns the real start of an outage of hbase:meta, which according to the znodes began at from. The
+// doctor's probes may have failed earlier, because a server that aborts stops serving long before it leaves.
 func metaFailed(rows []apitypes.DescribedEvent, from time.Time) time.Time {
 	for _, h := range rows { // the earliest first
 		aboutMeta := h.Finding != nil && slices.Contains(h.Finding.Znodes, h.Cluster+"/meta-region-server")
@@ -317,15 +323,15 @@ func metaFailed(rows []apitypes.DescribedEvent, from time.Time) time.Time {
 	return from
 }
 
-// maxCensusDelay is how long the doctor may need to see that a region has opened.
-const maxCensusDelay = 30 * time.Second
+// maxRegionCountDelay is how long the doctor may need to see that a region has opened.
+const maxRegionCountDelay = 30 * time.Second
 
-// alignMeta gives a gap, and the finding among the events that hbase:meta is offline, the same start and end. The
-// znodes have the exact times, unless hbase:meta did not serve although they called it open. It returns the gaps.
+// alignMeta gives each gap of hbase:meta and the matching finding (A5) the same start and end, and returns the gaps.
+// The times from the znodes are exact, unless hbase:meta was not serving while its znode showed it as open.
 func alignMeta(gaps, events []event) []event {
 	for n := range events {
 		e := &events[n]
-		if e.rule() != "A5" || e.problem().Subject != "hbase:meta" || e.row.EndUnseen {
+		if e.rule() != "A5" || e.finding().Subject != "hbase:meta" || e.row.EndUnseen {
 			continue
 		}
 		overlaps := func(g event) bool { return g.from.Before(e.until) && e.from.Before(g.until) }
@@ -334,10 +340,10 @@ func alignMeta(gaps, events []event) []event {
 			continue
 		}
 		g := &gaps[at]
-		if e.until.Sub(g.until) > maxCensusDelay {
+		if e.until.Sub(g.until) > maxRegionCountDelay {
 			g.until = e.until
 		}
-		if g.until.Sub(e.until) <= maxCensusDelay {
+		if g.until.Sub(e.until) <= maxRegionCountDelay {
 			e.from, e.until, e.row = g.from, g.until, new(*e.row)
 			e.row.Time, e.row.Over = e.from, e.until
 		}

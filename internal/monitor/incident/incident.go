@@ -19,29 +19,34 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file has the input and the output of the package, Facts and EventLog, and assembles the report: the open
+// findings, the outages, the other events, and remarks on what was normal or is not known.
+
 // Facts are all that is known about a cluster between two moments.
 type Facts struct {
 	From, To time.Time
 	// Snapshot is the cluster at To. Sessions may be nil.
 	Snapshot *hbasemodel.Snapshot
 	Sessions []*hbasemodel.Session
-	// Events are those between From and To. Unwatched means that nobody has recorded the first of them.
+	// Events are those between From and To. Unwatched means that the start of that period was not recorded.
 	Events    []hbasemodel.Event
 	Unwatched bool
-	// Authors has the clients that caused the events, by zxid. Strangers are the other changes that HBase did not make.
+	// Authors has the clients that caused the events, by zxid. Strangers are the remaining changes by clients other
+	// than HBase's servers.
 	Authors   map[int64]string
 	Strangers []Change
-	// Readiness is that of the masters, by epoch.
+	// Readiness has each master's readiness, by epoch.
 	Readiness map[int64]*hbasemodel.Readiness
 
 	// Problems are open at To, the worst first, or were resolved after From.
 	Problems []Problem
 	// Verdicts cover the time that was watched, in chronological order.
 	Verdicts []apitypes.Period
-	// Forgotten means that Problems may lack some.
+	// Forgotten means that Problems may be incomplete.
 	Forgotten bool
 
-	// Members are the quorum's own events, and MemberProblems its problems at To. MemberPast ended before To.
+	// Members are the quorum's own events. MemberProblems are the findings about it that are open at To, and MemberPast
+	// those that ended earlier.
 	Members        []membership.MemberEvent
 	MemberProblems []doctor.Anomaly
 	MemberPast     []Problem
@@ -54,7 +59,7 @@ type Facts struct {
 type Problem struct {
 	doctor.Anomaly
 	Over time.Time
-	// Unseen means that nobody saw it end. Over is then when it was last seen.
+	// Unseen means that its end was not observed. Over is then when it was last seen.
 	Unseen bool
 }
 
@@ -66,7 +71,7 @@ type Change struct {
 	Path, By, Meaning string
 }
 
-// EventLog has the fields of a monitor.Incident that Tell derives.
+// EventLog has the fields of an apitypes.Incident that Tell derives.
 type EventLog struct {
 	Overview               string
 	Severity               doctor.Severity
@@ -79,14 +84,14 @@ type EventLog struct {
 	Normal, Untold         []string
 }
 
-// Tell returns the story of the facts.
+// Tell builds the event log from the facts.
 func Tell(f *Facts) *EventLog {
 	f = new(*f)
 	f.Members = f.membersWithOutages()
 	rows := f.rows()
 	events := f.events(rows)
 	outages, rest := findOutages(foldRestarts(foldStarts(events)))
-	s := f.story(rows, outages, rest)
+	s := f.eventLog(rows, outages, rest)
 	s.Overview = f.overview(outages, events)
 	return s
 }
@@ -100,22 +105,22 @@ const (
 	anyPause = math.MaxInt64
 )
 
-// story words the outages, and the rest of the events. It leaves the overview to its caller.
-func (f *Facts) story(rows []apitypes.DescribedEvent, outages []*outage, rest []event) *EventLog {
-	s := &EventLog{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.untold()}
+// eventLog describes the outages and the remaining events. It leaves the overview to its caller.
+func (f *Facts) eventLog(rows []apitypes.DescribedEvent, outages []*outage, rest []event) *EventLog {
+	s := &EventLog{Rows: rows, Verdicts: f.verdicts(outages), Open: f.openEntries(), Untold: f.unknowns()}
 	unusual, routine := split(rest, event.unusual)
-	s.Unusual = f.fit(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
-	s.Routine, s.Members = f.fit(routine, &s.Omitted), f.memberEntries()
+	s.Unusual = f.fitEntries(sorted(append(f.memberFindings(), unusual...)), &s.Omitted)
+	s.Routine, s.Members = f.fitEntries(routine, &s.Omitted), f.memberEntries()
 	if len(unusual) > 0 {
 		s.Severity = doctor.Warning
 	}
 	for _, o := range outages {
-		episode := f.episode(o)
+		described := f.describeOutage(o)
 		s.Severity = worse(s.Severity, o.severity)
 		if len(outages) > maxFullOutages && o.severity != doctor.Critical {
-			episode.Entries = nil
+			described.Entries = nil
 		}
-		s.Outages = append(s.Outages, episode)
+		s.Outages = append(s.Outages, described)
 	}
 	for _, p := range f.open() {
 		s.Severity = worse(s.Severity, p.Severity)
@@ -124,7 +129,7 @@ func (f *Facts) story(rows []apitypes.DescribedEvent, outages []*outage, rest []
 	return s
 }
 
-// open returns the cluster's problems at the end, without notices and consequences.
+// open returns the cluster's open findings at the end of the period, without notices and consequences.
 func (f *Facts) open() (all []Problem) {
 	for _, p := range f.Problems {
 		if p.Over.IsZero() && p.Severity != doctor.Info && p.Cause == "" {
@@ -134,7 +139,7 @@ func (f *Facts) open() (all []Problem) {
 	return all
 }
 
-// openEntries words what is wrong with the cluster or the quorum at the end, the worst first.
+// openEntries describes what is wrong with the cluster or the quorum at the end of the period, the worst first.
 func (f *Facts) openEntries() (all []apitypes.Entry) {
 	open := f.open()
 	for _, a := range f.MemberProblems {
@@ -156,9 +161,9 @@ func (f *Facts) openEntries() (all []apitypes.Entry) {
 	return all
 }
 
-// fit words events in at most maxEntries. It first merges events that are further apart, then drops the oldest ones,
-// which it adds to omitted.
-func (f *Facts) fit(events []event, omitted *int) (all []apitypes.Entry) {
+// fitEntries describes events in at most maxEntries entries. It first merges similar events that are further and
+// further apart. Then it drops the oldest ones, and counts them in omitted.
+func (f *Facts) fitEntries(events []event, omitted *int) (all []apitypes.Entry) {
 	var groups [][]event
 	for _, pause := range []time.Duration{0, burstInterval, 10 * time.Minute, time.Hour, anyPause} {
 		groups = fold(events, pause)
@@ -177,21 +182,23 @@ func (f *Facts) fit(events []event, omitted *int) (all []apitypes.Entry) {
 }
 
 // normal lists what was not affected.
-func (f *Facts) normal(story *EventLog) []string {
+func (f *Facts) normal(eventLog *EventLog) []string {
 	all, s := []string{}, f.Snapshot
 	if f.Unwatched {
 		return all
 	}
 	happened := func(kinds ...hbasemodel.EventKind) bool {
-		return slices.ContainsFunc(story.Rows, func(h apitypes.DescribedEvent) bool { return slices.Contains(kinds, h.Kind) })
+		return slices.ContainsFunc(eventLog.Rows, func(h apitypes.DescribedEvent) bool {
+			return slices.Contains(kinds, h.Kind)
+		})
 	}
 	lost := func(role hbasemodel.Role) bool {
-		return slices.ContainsFunc(f.leavers(), func(l *hbasemodel.Leaver) bool { return l.Role == role })
+		return slices.ContainsFunc(f.departed(), func(l *hbasemodel.Leaver) bool { return l.Role == role })
 	}
-	alarmed := slices.ContainsFunc(story.Verdicts, func(p apitypes.Period) bool {
+	alarmed := slices.ContainsFunc(eventLog.Verdicts, func(p apitypes.Period) bool {
 		return worse("", doctor.Severity(p.State)) != ""
 	})
-	if !f.Forgotten && !alarmed && len(story.Open)+len(story.Outages)+len(f.memberFindings()) == 0 {
+	if !f.Forgotten && !alarmed && len(eventLog.Open)+len(eventLog.Outages)+len(f.memberFindings()) == 0 {
 		all = append(all, "The doctor found no problems.")
 	}
 	if load := f.describeLoad(); load != "" && !happened(hbasemodel.QuorumTrouble, hbasemodel.OutageSeen) {
@@ -202,7 +209,8 @@ func (f *Facts) normal(story *EventLog) []string {
 		all = append(all, "No region server was lost; "+count(up, "was", "were")+" up at the end.")
 	}
 	if m := s.Masters.Active; m != nil && !lost(hbasemodel.RoleMaster) {
-		all = append(all, "The active master did not change: "+cmp.Or(serverstate.ShortName(m.Server.String()), m.Origin.Path)+".")
+		all = append(all, "The active master did not change: "+
+			cmp.Or(serverstate.ShortName(m.Server.String()), m.Origin.Path)+".")
 	}
 	idle := func(t *hbasemodel.Table) bool { return t.State != payload.TableEnabled }
 	if tables := len(s.Tables.Rows); tables > 0 && !slices.ContainsFunc(s.Tables.Rows, idle) {
@@ -211,10 +219,10 @@ func (f *Facts) normal(story *EventLog) []string {
 	return all
 }
 
-// untold lists what the quorum cannot know.
-func (f *Facts) untold() (all []string) {
-	estimated := func(l *hbasemodel.Leaver) bool { return l.Heard.IsZero() && lastSign(l).Before(l.Left) }
-	if slices.ContainsFunc(f.leavers(), estimated) {
+// unknowns lists what the quorum cannot know.
+func (f *Facts) unknowns() (all []string) {
+	estimated := func(l *hbasemodel.Leaver) bool { return l.Heard.IsZero() && lastSignOfLife(l).Before(l.Left) }
+	if slices.ContainsFunc(f.departed(), estimated) {
 		all = append(all, "The exact last heartbeats: ZooKeeper records only when a session expired."+
 			" The times above are one session timeout earlier.")
 	}

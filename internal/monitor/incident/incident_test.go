@@ -46,10 +46,10 @@ func TestEveryOutageStays(t *testing.T) {
 	for n := 1; n <= 50; n++ {
 		f.Problems = append(f.Problems, problem("A5", doctor.Critical, 10*n, 10*n+4))
 	}
-	story := Tell(f)
-	events, outages := story.Omitted, 0
-	entries := slices.Concat(story.Unusual, story.Routine)
-	for _, o := range story.Outages {
+	eventLog := Tell(f)
+	events, outages := eventLog.Omitted, 0
+	entries := slices.Concat(eventLog.Unusual, eventLog.Routine)
+	for _, o := range eventLog.Outages {
 		entries = append(entries, o.Entries...)
 		if len(o.Entries) == 0 { // among so many outages, the warning has only its headline
 			events++
@@ -61,9 +61,9 @@ func TestEveryOutageStays(t *testing.T) {
 	for _, e := range entries {
 		events += e.Count
 	}
-	if events != len(story.Rows) || len(story.Routine) > maxEntries || outages != 50 {
+	if events != len(eventLog.Rows) || len(eventLog.Routine) > maxEntries || outages != 50 {
 		t.Errorf("got %d events, %d routine entries and %d outages; want %d, at most %d and 50",
-			events, len(story.Routine), outages, len(story.Rows), maxEntries)
+			events, len(eventLog.Routine), outages, len(eventLog.Rows), maxEntries)
 	}
 }
 

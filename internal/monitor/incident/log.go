@@ -18,7 +18,21 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// LogOptions configure a FindingLog. One that is only read needs just Dir.
+// This file, log_writer.go and log_read.go implement the finding log, which keeps the doctor's verdicts and findings in
+// the history's directory, and reads them back.
+//
+// Each line states that the doctor saw one thing from one time until another, and depends on no other line. While the
+// thing lasts, the line's end time is overwritten in place. So a crash leaves nothing to repair, and a time without a
+// line is a time in which the doctor was not watching.
+//
+// The files are named after their start time, and the oldest are deleted first. Each line is "CRC FROM UNTIL JSON": the
+// CRC-32 of the rest in hex, and two times in Unix milliseconds. The JSON has cluster (empty for the quorum), and one
+// of state with details, found, silenced, resolved, skipped or masters. A finding lists at most 50 subjects. UNTIL is
+// overwritten each second while the line is true. Readers skip bad lines.
+//
+// The doctor never waits for the disk. A FindingLog is safe for concurrent use.
+
+// LogOptions configure a FindingLog. A log that is only read needs just Dir.
 type LogOptions struct {
 	// Dir is the history's directory.
 	Dir string
@@ -31,7 +45,7 @@ type LogOptions struct {
 // LogHolder is a quorum whose doctor has a FindingLog. The FindingLog is nil if there is no history.
 type LogHolder interface{ Logbook() *FindingLog }
 
-// Assessment is what the doctor says about a cluster at one moment.
+// Assessment is the doctor's verdict and findings for a cluster at one moment.
 type Assessment struct {
 	// State is the verdict in one word. The FindingLog does not interpret Details.
 	State           string
@@ -40,12 +54,12 @@ type Assessment struct {
 	Skipped         []doctor.NotExamined
 }
 
-// Evaluation is an Assessment as the doctor makes it.
+// Evaluation is an Assessment together with what the FindingLog needs to record it.
 type Evaluation struct {
 	Assessment
 	// Cluster is empty for the quorum itself.
 	Cluster string
-	// At is its time. It counts until the next one, but not after Expires.
+	// At is the time of the evaluation. It is valid until the next one, but not after Expires.
 	At, Expires time.Time
 	// Gist is the part of Details whose changes must be recorded at once.
 	Gist string
@@ -56,32 +70,35 @@ type Evaluation struct {
 }
 
 const (
-	// maxRewordDelay is how long new words for the same findings may go unrecorded. Many messages count seconds.
-	maxRewordDelay = time.Minute
-	// maxWaitingBytes bounds what waits for a disk that is slow or full.
+	// maxMessageDelay is how long a changed message of the same finding may go unrecorded. Many messages count seconds,
+	// and so change all the time.
+	maxMessageDelay = time.Minute
+	// maxWaitingBytes bounds the memory for lines that wait for a slow or full disk.
 	maxWaitingBytes = 8 << 20
 )
 
-// FindingLog records examinations. Make it with NewFindingLog, and call Run to have them written.
+// FindingLog records evaluations. Create it with NewFindingLog, and call Run to have them written.
 type FindingLog struct {
 	o      LogOptions
 	writer writer
 
+	// mu guards the remaining fields, and all series and spans. It is never held during disk I/O. A flush locks
+	// writer.mu first.
 	mu      sync.Mutex
-	watches map[string]*watch // by cluster
-	waiting []*span           // those whose end is not on disk yet, the oldest first
-	bytes   int               // of the texts in waiting
+	series  map[string]*series // by cluster
+	waiting []*span            // the spans whose final end time is not on disk yet, the oldest first
+	bytes   int                // the total length of the texts in waiting
 }
 
-// watch is an unbroken series of examinations of one cluster.
-type watch struct {
-	open            map[string]*span // by text
-	gist            string
-	changed, worded time.Time // when gist was new, and when open was last updated
-	expires         time.Time
+// series is an uninterrupted series of evaluations of one cluster.
+type series struct {
+	open                 map[string]*span // by text; all of them are in FindingLog.waiting
+	gist                 string
+	changedAt, updatedAt time.Time // when gist last changed, and when open was last updated
+	expires              time.Time // the Expires of the last evaluation
 }
 
-// span is a line that grows until it is over.
+// span is a line whose end time keeps advancing until over is set.
 type span struct {
 	line
 	over bool
@@ -89,10 +106,10 @@ type span struct {
 
 // NewFindingLog returns a FindingLog. It touches no file.
 func NewFindingLog(o LogOptions) *FindingLog {
-	return &FindingLog{o: o, writer: writer{o: o, places: map[*span]place{}}, watches: map[string]*watch{}}
+	return &FindingLog{o: o, writer: writer{o: o, positions: map[*span]linePosition{}}, series: map[string]*series{}}
 }
 
-// Note records an examination.
+// Note records an evaluation.
 func (b *FindingLog) Note(x Evaluation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,27 +119,28 @@ func (b *FindingLog) Note(x Evaluation) {
 		return
 	}
 	for _, a := range x.Resolved {
-		b.add(entry{Cluster: x.Cluster, Resolved: pack(a)}.encode(), x.At).over = true
+		b.add(logEntry{Cluster: x.Cluster, Resolved: pack(a)}.encode(), x.At).over = true
 	}
-	w := b.watches[x.Cluster]
+	w := b.series[x.Cluster]
 	if w == nil {
-		w = &watch{open: map[string]*span{}}
-		b.watches[x.Cluster] = w
+		w = &series{open: map[string]*span{}}
+		b.series[x.Cluster] = w
 	}
 	w.expires = x.Expires
 	if gist := x.gist(); gist != w.gist {
-		w.gist, w.changed = gist, x.At
+		w.gist, w.changedAt = gist, x.At
 	}
-	if x.At.Sub(w.worded) >= min(x.At.Sub(w.changed)/4, maxRewordDelay) {
-		b.reword(w, x.texts(), x.At)
+	if x.At.Sub(w.updatedAt) >= min(x.At.Sub(w.changedAt)/4, maxMessageDelay) {
+		b.setOpenSpans(w, x.texts(), x.At)
 	}
 }
 
-// Interrupt records that the clusters are out of sight. The doctor still sees the quorum itself.
+// Interrupt ends the series of all clusters, because their znodes cannot be read. The series of the quorum itself
+// continues.
 func (b *FindingLog) Interrupt(at time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for cluster := range b.watches {
+	for cluster := range b.series {
 		if cluster != "" {
 			b.extend(cluster, at)
 			b.end(cluster)
@@ -130,9 +148,9 @@ func (b *FindingLog) Interrupt(at time.Time) {
 	}
 }
 
-// reword makes texts the open spans of a watch.
-func (b *FindingLog) reword(w *watch, texts []string, at time.Time) {
-	w.worded = at
+// setOpenSpans makes texts the open spans of a series. It ends the other spans, and starts the new ones.
+func (b *FindingLog) setOpenSpans(w *series, texts []string, at time.Time) {
+	w.updatedAt = at
 	maps.DeleteFunc(w.open, func(text string, s *span) bool {
 		s.over = !slices.Contains(texts, text)
 		return s.over
@@ -150,12 +168,13 @@ func (b *FindingLog) add(text string, at time.Time) *span {
 	return s
 }
 
-// extend lets a cluster's watch last until now. It ends the watch if the doctor is overdue, or the clock was set back.
+// extend extends a cluster's open spans to now. It ends the series instead if the next evaluation is overdue, or the
+// clock was set back.
 func (b *FindingLog) extend(cluster string, now time.Time) {
 	now = now.Round(0) // the files go by the wall clock
-	switch w := b.watches[cluster]; {
+	switch w := b.series[cluster]; {
 	case w == nil:
-	case now.After(w.expires), now.Before(w.worded):
+	case now.After(w.expires), now.Before(w.updatedAt):
 		b.end(cluster)
 	default:
 		for _, s := range w.open {
@@ -165,13 +184,13 @@ func (b *FindingLog) extend(cluster string, now time.Time) {
 }
 
 func (b *FindingLog) end(cluster string) {
-	if w := b.watches[cluster]; w != nil {
-		b.reword(w, nil, w.worded)
-		delete(b.watches, cluster)
+	if w := b.series[cluster]; w != nil {
+		b.setOpenSpans(w, nil, w.updatedAt)
+		delete(b.series, cluster)
 	}
 }
 
-// gist returns a text that changes whenever more than the words do.
+// gist returns a fingerprint of the evaluation that ignores the wording of its messages.
 func (x *Evaluation) gist() string {
 	var text strings.Builder
 	fmt.Fprintln(&text, x.State, x.Gist, x.Masters, len(x.Skipped))
@@ -185,25 +204,25 @@ func (x *Evaluation) gist() string {
 // not have it without its findings.
 func (x *Evaluation) texts() (all []string) {
 	for _, a := range x.Found {
-		all = append(all, entry{Cluster: x.Cluster, Found: pack(a)}.encode())
+		all = append(all, logEntry{Cluster: x.Cluster, Found: pack(a)}.encode())
 	}
 	for _, a := range x.Silenced {
-		all = append(all, entry{Cluster: x.Cluster, Silenced: pack(a)}.encode())
+		all = append(all, logEntry{Cluster: x.Cluster, Silenced: pack(a)}.encode())
 	}
 	if len(x.Skipped) > 0 {
-		all = append(all, entry{Cluster: x.Cluster, Skipped: x.Skipped}.encode())
+		all = append(all, logEntry{Cluster: x.Cluster, Skipped: x.Skipped}.encode())
 	}
 	if len(x.Masters) > 0 {
-		all = append(all, entry{Cluster: x.Cluster, Masters: x.Masters}.encode())
+		all = append(all, logEntry{Cluster: x.Cluster, Masters: x.Masters}.encode())
 	}
 	if x.State != "" {
-		all = append(all, entry{Cluster: x.Cluster, State: x.State, Details: x.Details}.encode())
+		all = append(all, logEntry{Cluster: x.Cluster, State: x.State, Details: x.Details}.encode())
 	}
 	return all
 }
 
-// entry is the JSON of a line. It has a verdict, which is State and Details, or one of the fields after those.
-type entry struct {
+// logEntry is the JSON of a line. It has a verdict, which is State and Details, or one of the fields after those.
+type logEntry struct {
 	Cluster string          `json:"cluster"`
 	State   string          `json:"state,omitempty"`
 	Details json.RawMessage `json:"details,omitempty"`
@@ -215,16 +234,17 @@ type entry struct {
 	Resolved *doctor.Anomaly                 `json:"resolved,omitempty"`
 }
 
-func (e entry) encode() string {
+func (e logEntry) encode() string {
 	text, _ := json.Marshal(e) // readers skip the empty result of a failure
 	return string(text)
 }
 
-// decoder remembers verdicts without their details, which are few, and make up half of all lines.
-type decoder map[string]entry
+// decoder caches decoded verdicts without their details. Verdicts make up half of all lines, and few of them differ
+// otherwise.
+type decoder map[string]logEntry
 
 // decode returns an entry. It reads the details of a verdict only on request.
-func (d decoder) decode(text []byte, details bool) (e entry, err error) {
+func (d decoder) decode(text []byte, details bool) (e logEntry, err error) {
 	start, _, isVerdict := bytes.Cut(text, []byte(`,"details":`))
 	if details || !isVerdict {
 		err = json.Unmarshal(text, &e)

@@ -15,16 +15,16 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// MaxBreak is how long a problem may be out of sight, as during a restart, and still count as the same one.
+// MaxBreak is how long a finding may go unobserved, as during a restart, and still count as the same one.
 const MaxBreak = 2 * time.Minute
 
 // LogRecord is what a FindingLog knows about a cluster between two times.
 type LogRecord struct {
-	// Assessment is that at the end. Its State is empty if that moment was not watched.
+	// Assessment is the state at the end of the period. Its State is empty if that moment was not watched.
 	Assessment
 	// Verdicts cover the time that was watched, in chronological order.
 	Verdicts []apitypes.Period
-	// Ended are the problems that were resolved or went out of sight, in the order of their ends.
+	// Ended are the findings that were resolved or were no longer observed, ordered by their end.
 	Ended []Problem
 	// Masters has the last readiness of each master, by epoch.
 	Masters map[int64]*hbasemodel.Readiness
@@ -66,7 +66,7 @@ func (b *FindingLog) Read(from, to time.Time) map[string]LogRecord {
 	return records
 }
 
-func (r *LogRecord) add(e entry, from, until time.Time) {
+func (r *LogRecord) add(e logEntry, from, until time.Time) {
 	switch {
 	case e.State != "" && until.After(from):
 		r.Verdicts = append(r.Verdicts, apitypes.Period{From: from, Until: until, State: e.State})
@@ -86,8 +86,8 @@ func (r *LogRecord) add(e entry, from, until time.Time) {
 	}
 }
 
-// addLast adds an entry that is true at the end.
-func (r *LogRecord) addLast(e entry) {
+// addLast adds an entry that is still true at the end of the period.
+func (r *LogRecord) addLast(e logEntry) {
 	switch {
 	case e.State != "":
 		r.State, r.Details = e.State, e.Details
@@ -104,7 +104,7 @@ func (r *LogRecord) addLast(e entry) {
 	}
 }
 
-// see notes that a finding was there until a time.
+// see notes that a finding was open until the given time.
 func (r *LogRecord) see(a doctor.Anomaly, until time.Time) {
 	r.open = slices.DeleteFunc(r.open, func(p Problem) bool {
 		switch {
@@ -130,7 +130,7 @@ func (r *LogRecord) find(a doctor.Anomaly) int {
 	return slices.IndexFunc(r.open, func(p Problem) bool { return p.Rule == a.Rule && p.Subject == a.Subject })
 }
 
-// worst returns the more severe state of a problem, or else the later one, with the earlier start.
+// worst returns the more severe state of a finding, or else the later one, with the earlier start.
 func worst(before, after doctor.Anomaly) doctor.Anomaly {
 	since := slices.MinFunc([]time.Time{before.Since, after.Since}, time.Time.Compare)
 	if before.Severity.Rank() < after.Severity.Rank() {
@@ -140,7 +140,7 @@ func worst(before, after doctor.Anomaly) doctor.Anomaly {
 	return after
 }
 
-// finish ends the problems that went out of sight, and sorts everything.
+// finish moves the findings that are no longer observed to Ended, and sorts everything.
 func (r *LogRecord) finish(to time.Time) {
 	for _, p := range r.open {
 		if !p.Over.After(to) {

@@ -16,22 +16,22 @@ import (
 
 const week = 7 * 24 * time.Hour
 
-// desk is a doctor with a FindingLog.
-type desk struct {
+// logFixture plays a doctor that writes to a FindingLog.
+type logFixture struct {
 	*testing.T
 	*FindingLog
 	began time.Time
 }
 
-func atDesk(t *testing.T, size int64, test func(*desk)) {
+func withLog(t *testing.T, size int64, test func(*logFixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{t, NewFindingLog(LogOptions{Dir: t.TempDir(), Age: week, Size: size}), time.Now()}
+		d := &logFixture{t, NewFindingLog(LogOptions{Dir: t.TempDir(), Age: week, Size: size}), time.Now()}
 		test(d)
 		d.writer.close()
 	})
 }
 
-func (d *desk) must(err error) {
+func (d *logFixture) must(err error) {
 	d.Helper()
 	if err != nil {
 		d.Fatal(err)
@@ -42,8 +42,8 @@ func finding(subject string) []doctor.Anomaly {
 	return []doctor.Anomaly{{Rule: "A5", Subject: subject, Severity: doctor.Critical, Since: time.Now()}}
 }
 
-// see records an examination, and lets it last.
-func (d *desk) see(lasts time.Duration, found, resolved []doctor.Anomaly) {
+// see records an evaluation, and lets it last.
+func (d *logFixture) see(lasts time.Duration, found, resolved []doctor.Anomaly) {
 	x := Evaluation{Cluster: "/hbase", At: time.Now(), Expires: time.Now().Add(lasts), Resolved: resolved}
 	x.State, x.Found = "healthy", found
 	if len(found) > 0 {
@@ -54,24 +54,24 @@ func (d *desk) see(lasts time.Duration, found, resolved []doctor.Anomaly) {
 	_ = d.flush(d.Context()) // the tests read the files
 }
 
-func (d *desk) outage(found []doctor.Anomaly) {
+func (d *logFixture) outage(found []doctor.Anomaly) {
 	d.see(time.Second, found, nil)
 	d.see(time.Second, nil, found)
 }
 
 // kill replaces the FindingLog without a last flush.
-func (d *desk) kill(down time.Duration) {
+func (d *logFixture) kill(down time.Duration) {
 	d.writer.close()
 	time.Sleep(down)
 	d.FindingLog = NewFindingLog(d.o)
 }
 
-func (d *desk) record() *LogRecord {
+func (d *logFixture) record() *LogRecord {
 	r := NewFindingLog(d.o).Read(d.began, time.Now())["/hbase"]
 	return &r
 }
 
-func (d *desk) expect(want string) {
+func (d *logFixture) expect(want string) {
 	d.Helper()
 	var got []string
 	for _, p := range d.record().Ended {
@@ -82,7 +82,7 @@ func (d *desk) expect(want string) {
 	}
 }
 
-func (d *desk) files() []file {
+func (d *logFixture) files() []file {
 	all, err := files(filepath.Join(d.o.Dir, folder))
 	d.must(err)
 	return all
@@ -90,7 +90,7 @@ func (d *desk) files() []file {
 
 func TestProblemAcrossAKill(t *testing.T) {
 	for down, want := range map[time.Duration]string{time.Minute: "a 2m1s", time.Hour: "a 1m0s+, a 1s"} {
-		atDesk(t, 1<<20, func(d *desk) {
+		withLog(t, 1<<20, func(d *logFixture) {
 			d.see(time.Minute, finding("a"), nil)
 			killed := time.Now()
 			d.kill(down)
@@ -105,7 +105,7 @@ func TestProblemAcrossAKill(t *testing.T) {
 
 func TestDoctorThatSeesNothingWatchesNothing(t *testing.T) {
 	for _, away := range []bool{true, false} {
-		atDesk(t, 1<<20, func(d *desk) {
+		withLog(t, 1<<20, func(d *logFixture) {
 			x := Evaluation{Cluster: "/hbase", At: d.began, Expires: d.began.Add(time.Minute)}
 			x.State = "healthy"
 			d.Note(x)
@@ -123,7 +123,7 @@ func TestDoctorThatSeesNothingWatchesNothing(t *testing.T) {
 }
 
 func TestFindingsAreKeptAsLongAsTheHistory(t *testing.T) {
-	atDesk(t, 1<<20, func(d *desk) {
+	withLog(t, 1<<20, func(d *logFixture) {
 		d.outage(finding("a"))
 		for _, want := range []string{"a 1s", ""} {
 			for range 7*24 - 1 {
@@ -140,7 +140,7 @@ func TestFindingsAreKeptAsLongAsTheHistory(t *testing.T) {
 func TestFloodsStayWithinTheSize(t *testing.T) {
 	const size = 64 << 10
 	for _, servers := range []int{0, 1000} {
-		atDesk(t, size, func(d *desk) {
+		withLog(t, size, func(d *logFixture) {
 			for n := range 200 {
 				found := finding(fmt.Sprint(n))
 				found[0].Instances = make([]doctor.Instance, servers)
@@ -162,7 +162,7 @@ func TestFloodsStayWithinTheSize(t *testing.T) {
 
 func TestManyOpenFindingsAreWrittenOnce(t *testing.T) {
 	const size = 256 << 10
-	atDesk(t, size, func(d *desk) {
+	withLog(t, size, func(d *logFixture) {
 		d.outage(finding("earlier"))
 		var found []doctor.Anomaly
 		for n := range size / 3 / 1200 {
@@ -179,7 +179,7 @@ func TestManyOpenFindingsAreWrittenOnce(t *testing.T) {
 }
 
 func TestCountingMessageIsRarelyWritten(t *testing.T) {
-	atDesk(t, 1<<20, func(d *desk) {
+	withLog(t, 1<<20, func(d *logFixture) {
 		found := finding("a")
 		for n := range 600 {
 			found[0].Message = fmt.Sprintf("%03d s", n)
@@ -193,7 +193,7 @@ func TestCountingMessageIsRarelyWritten(t *testing.T) {
 }
 
 func TestDamageCostsOnlyItsLines(t *testing.T) {
-	atDesk(t, 1<<20, func(d *desk) {
+	withLog(t, 1<<20, func(d *logFixture) {
 		for n := range 5 {
 			d.outage(finding(fmt.Sprint(n)))
 		}
@@ -224,7 +224,7 @@ func TestDamageCostsOnlyItsLines(t *testing.T) {
 }
 
 func TestFindingsWaitForTheDisk(t *testing.T) {
-	atDesk(t, 1<<20, func(d *desk) {
+	withLog(t, 1<<20, func(d *logFixture) {
 		d.outage(finding("deleted"))
 		dir := filepath.Join(d.o.Dir, folder)
 		d.must(os.RemoveAll(dir))
@@ -238,8 +238,8 @@ func TestFindingsWaitForTheDisk(t *testing.T) {
 }
 
 // Findings expire even if nothing is written after them.
-func TestIdleBookExpires(t *testing.T) {
-	atDesk(t, 1<<20, func(d *desk) {
+func TestIdleLogExpires(t *testing.T) {
+	withLog(t, 1<<20, func(d *logFixture) {
 		d.outage(finding("orders"))
 		d.Interrupt(time.Now())
 		for _, step := range []struct {

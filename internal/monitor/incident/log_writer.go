@@ -16,7 +16,10 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
-// flushInterval is how much a killed process may lose.
+// This file writes the finding log. Once a second it appends the new spans, and overwrites the end times of the open
+// ones. It also rotates and deletes the files.
+
+// flushInterval is the time between two flushes, and so how much a killed process may lose.
 const flushInterval = time.Second
 
 // Run writes the files until ctx ends.
@@ -41,7 +44,7 @@ func (b *FindingLog) flush(ctx context.Context) error {
 	done := map[*span]bool{}
 	defer b.forget(done)
 	b.writer.checkFile()
-	b.writer.expect(states)
+	b.writer.countOpen(states)
 	for n, s := range spans {
 		err := b.writer.write(s, states[n])
 		if err != nil {
@@ -52,12 +55,12 @@ func (b *FindingLog) flush(ctx context.Context) error {
 	return nil
 }
 
-// pending extends the watches to now, and returns the waiting spans with a copy of each.
+// pending extends all series to now, and returns the waiting spans with a copy of each.
 func (b *FindingLog) pending() (spans []*span, states []span) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
-	for cluster := range b.watches {
+	for cluster := range b.series {
 		b.extend(cluster, now)
 	}
 	for _, s := range b.waiting {
@@ -89,25 +92,26 @@ const (
 type writer struct {
 	o LogOptions
 
-	mu      sync.Mutex // held during a flush
-	out     *os.File
-	began   time.Time
-	expired time.Time // when expire last looked
-	size    int64
-	limit   int64 // of the current file, in bytes
-	open    int64 // the bytes of the spans that are not over
-	places  map[*span]place
+	// mu is held during a flush, and guards the remaining fields.
+	mu           sync.Mutex
+	out          *os.File  // the current file, or nil
+	began        time.Time // when out was created
+	lastExpiryAt time.Time // when expire last looked for old files
+	size         int64     // the end of the last complete line in out
+	limit        int64     // the size that out may reach
+	open         int64     // the bytes of the spans that are not over
+	positions    map[*span]linePosition
 }
 
-// place is where a span's latest line is, and what that covers.
-type place struct {
+// linePosition is the position of a span's latest line, and the period which that line covers.
+type linePosition struct {
 	file        *os.File
 	offset      int64
 	from, until time.Time
 }
 
-// expect notes the spans of a flush.
-func (w *writer) expect(states []span) {
+// countOpen computes w.open from the spans of a flush.
+func (w *writer) countOpen(states []span) {
 	w.open = 0
 	for _, s := range states {
 		if !s.over {
@@ -118,7 +122,7 @@ func (w *writer) expect(states []span) {
 
 // write records the state of a span. If its line is in an earlier file, a new line continues it.
 func (w *writer) write(s *span, state span) error {
-	p, known := w.places[s]
+	p, known := w.positions[s]
 	var err error
 	if known && p.file == w.out {
 		_, err = w.out.WriteAt(line{p.from, state.until, state.text}.encode()[:textColumn], p.offset)
@@ -132,25 +136,25 @@ func (w *writer) write(s *span, state span) error {
 		return err
 	}
 	p.until = state.until
-	w.places[s] = p
+	w.positions[s] = p
 	if state.over {
-		delete(w.places, s)
+		delete(w.positions, s)
 	}
 	return nil
 }
 
 // append adds a line. After a failure, the next attempt overwrites what this one has left.
-func (w *writer) append(l line) (place, error) {
+func (w *writer) append(l line) (linePosition, error) {
 	text := l.encode()
 	if w.out == nil || w.size+int64(len(text)) > w.limit {
 		usual := min(w.o.Size/fileShare, maxFileBytes)
 		w.limit = max(usual, min(w.open+usual/2, w.o.Size), int64(len(text)))
 		err := w.begin(w.limit)
 		if err != nil {
-			return place{}, err
+			return linePosition{}, err
 		}
 	}
-	p := place{file: w.out, offset: w.size, from: l.from}
+	p := linePosition{file: w.out, offset: w.size, from: l.from}
 	_, err := w.out.WriteAt(text, w.size)
 	if err == nil {
 		w.size += int64(len(text))
@@ -158,9 +162,9 @@ func (w *writer) append(l line) (place, error) {
 	return p, err
 }
 
-// begin starts a new file, and makes room for so many bytes in it.
+// begin starts a new file, and deletes old ones so that the new one can grow to room bytes.
 func (w *writer) begin(room int64) error {
-	w.leaveFile()
+	w.closeFile()
 	dir := filepath.Join(w.o.Dir, folder)
 	err := os.MkdirAll(dir, 0o700)
 	if err != nil {
@@ -187,10 +191,10 @@ func (w *writer) begin(room int64) error {
 func (w *writer) expire() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.out != nil || time.Since(w.expired) < w.o.Age/fileShare {
+	if w.out != nil || time.Since(w.lastExpiryAt) < w.o.Age/fileShare {
 		return nil
 	}
-	w.expired = time.Now()
+	w.lastExpiryAt = time.Now()
 	all, _ := files(filepath.Join(w.o.Dir, folder)) // there may be none yet
 	var err error
 	for _, f := range all {
@@ -201,18 +205,18 @@ func (w *writer) expire() error {
 	return err
 }
 
-// checkFile leaves the current file if it is old, or if somebody has deleted or shortened it.
+// checkFile closes the current file if it is old, or if somebody has deleted or shortened it.
 func (w *writer) checkFile() {
 	if w.out == nil {
 		return
 	}
 	info, err := os.Stat(w.out.Name())
 	if err != nil || info.Size() < w.size || time.Since(w.began) > w.o.Age/fileShare {
-		w.leaveFile()
+		w.closeFile()
 	}
 }
 
-func (w *writer) leaveFile() {
+func (w *writer) closeFile() {
 	if w.out != nil {
 		w.out.Close()
 		w.out = nil
@@ -222,7 +226,7 @@ func (w *writer) leaveFile() {
 func (w *writer) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.leaveFile()
+	w.closeFile()
 }
 
 type file struct {

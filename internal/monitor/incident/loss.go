@@ -12,15 +12,17 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file groups the servers that left at about the same time, and for the same reason, into losses.
+
 // burstInterval is the longest pause between events that belong together. The sessions of servers that fall silent at
 // the same moment expire within a third of their timeout.
 const burstInterval = time.Minute
 
-// Losses groups departures. Both leavers and the result have the latest first. sessions give the addresses and members
-// of the live servers, and may be nil.
-func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*apitypes.Loss {
+// Losses groups departures. Both departed and the result have the latest first. sessions supply the addresses and
+// members of the live servers, and may be nil.
+func Losses(s *hbasemodel.Snapshot, departed []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*apitypes.Loss {
 	all, open, down := []*apitypes.Loss{}, map[string]*apitypes.Loss{}, serverstate.Down(s)
-	for _, l := range leavers {
+	for _, l := range departed {
 		why, key := l.Words(), serverstate.Fate(l)
 		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > burstInterval {
@@ -44,7 +46,8 @@ func Losses(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hb
 	return all
 }
 
-// When says when the servers left, with stamp as the format of times. It ends with the time of the last departure.
+// When describes when the servers left, and formats times with stamp. The text ends with the time of the last
+// departure.
 func When(l *apitypes.Loss, stamp func(time.Time) string) string {
 	switch {
 	case l.Repeated:
@@ -65,18 +68,20 @@ var roleNames = map[hbasemodel.Role]string{
 	hbasemodel.RoleRegionServer: "region server",
 }
 
-// who names departed servers of one role or, if there are many, says what they share.
-func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbasemodel.Session) string {
+// who names departed servers of one role or, if there are many, the failure domain that they share.
+func who(s *hbasemodel.Snapshot, departed []*hbasemodel.Leaver, sessions []*hbasemodel.Session) string {
 	var names []string
 	var affected, others []serverstate.Placement
 	seen := map[string]bool{}
-	for _, l := range slices.Backward(leavers) {
+	for _, l := range slices.Backward(departed) {
 		if name := address(l); !seen[name] {
 			seen[name], names = true, append(names, name)
-			affected = append(affected, serverstate.Placement{Host: l.Server.Host, Address: l.Address, Member: l.Keeper()})
+			affected = append(affected, serverstate.Placement{
+				Host: l.Server.Host, Address: l.Address, Member: l.Keeper(),
+			})
 		}
 	}
-	role, isRegionServer := roleNames[leavers[0].Role], leavers[0].Role == hbasemodel.RoleRegionServer
+	role, isRegionServer := roleNames[departed[0].Role], departed[0].Role == hbasemodel.RoleRegionServer
 	switch {
 	case len(names) == 1:
 		return role + " " + names[0]
@@ -98,9 +103,9 @@ func who(s *hbasemodel.Snapshot, leavers []*hbasemodel.Leaver, sessions []*hbase
 	return serverstate.FindSharedDomains(affected, others).Describe(len(names), "region servers")
 }
 
-// lastSign returns when a server that has left was last known to work. ZooKeeper does not record that, so it is
+// lastSignOfLife returns when a server that has left was last known to work. ZooKeeper does not record that, so it is
 // estimated from the session timeout.
-func lastSign(l *hbasemodel.Leaver) time.Time {
+func lastSignOfLife(l *hbasemodel.Leaver) time.Time {
 	switch {
 	case l.Cause != hbasemodel.CauseExpired && l.Cause != hbasemodel.CauseShimDied:
 		return l.Left
@@ -115,8 +120,8 @@ func lastSign(l *hbasemodel.Leaver) time.Time {
 // setStatus sets Status and Repeated. absent has the addresses of all servers that are down now.
 func setStatus(l *apitypes.Loss, absent map[string]bool) {
 	servers, again := map[string]bool{}, 0
-	for _, leaver := range l.Leavers {
-		name := address(leaver)
+	for _, server := range l.Leavers {
+		name := address(server)
 		if !servers[name] && absent[name] {
 			again++
 		}

@@ -9,20 +9,23 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
+// This file groups failures that belong together into outages, attaches the events around them, and picks each outage's
+// cause, effect and cure. outages_text.go describes the result.
+
 const (
-	// slack is how far apart two observers may date the same moment.
+	// slack is how much the times that two observers record for the same moment may differ.
 	slack = 10 * time.Second
-	// maxEffectDelay is how long it may take until one event shows in another.
+	// maxEffectDelay is the longest delay between an event and its effect.
 	maxEffectDelay = 2 * time.Minute
 )
 
-// outage is a number of failures that belong together, with what happened around them.
+// outage is a group of failures that belong together, with the events around them.
 type outage struct {
 	from, until time.Time
-	// spread is when the last of its failures began, apart from its aftermath.
-	spread   time.Time
-	severity doctor.Severity
-	events   []event
+	// lastFailureAt is when its latest failure began, not counting the aftermath.
+	lastFailureAt time.Time
+	severity      doctor.Severity
+	events        []event
 	// prelude is the last change before it, and cure the last recovery or change before its end. Both may be nil.
 	prelude, cure *event
 }
@@ -42,7 +45,7 @@ func findOutages(events []event) (all []*outage, rest []event) {
 		first, end := indexAt(others, o.from.Add(-longest-maxEffectDelay)), indexAt(others, o.until.Add(2*slack))
 		o.take(others[first:end], taken[first:end], o.surrounds)
 		end = indexAt(others, o.until.Add(2*slack)) // a gap may have made it longer
-		o.findEnds(others[first:end])
+		o.findPreludeAndCure(others[first:end])
 		if o.cure != nil {
 			o.take(others[first:end], taken[first:end], o.cure.same)
 		}
@@ -63,11 +66,11 @@ func indexAt(events []event, t time.Time) int {
 
 // groupFailures returns the outages in chronological order. Findings that cannot cause one never tie others together.
 func groupFailures(failures []event) []*outage {
-	bystanders, harmful := split(failures, event.bystander)
+	harmless, harmful := split(failures, event.harmless)
 	all := chain(harmful)
 	var alone []event
-	for _, e := range bystanders {
-		if at := slices.IndexFunc(all, func(o *outage) bool { return o.leaves(e) }); at >= 0 {
+	for _, e := range harmless {
+		if at := slices.IndexFunc(all, func(o *outage) bool { return o.isAftermath(e) }); at >= 0 {
 			all[at].add(e)
 		} else {
 			alone = append(alone, e)
@@ -98,7 +101,7 @@ func chain(failures []event) (all []*outage) {
 			at, recent = 0, slices.Insert(recent, 0, &outage{from: e.from, until: e.from})
 			all = append(all, recent[0])
 		}
-		recent[at].spread = e.from
+		recent[at].lastFailureAt = e.from
 		recent[at].add(e)
 	}
 	return all
@@ -131,11 +134,11 @@ func (o *outage) includes(e event) bool {
 	if !o.concerns(e) && (e.member != nil || !slices.ContainsFunc(o.events, event.stopsQuorum)) {
 		return false // the other members serve HBase, even if its server has shared a machine with the one that failed
 	}
-	explains := func(c event) bool { return c.problem() != nil && c.problem().Rule == e.problem().Cause }
+	explains := func(c event) bool { return c.finding() != nil && c.finding().Rule == e.finding().Cause }
 	if o.severity != doctor.Critical && o.cannotCause(e) {
-		return e.from.Sub(o.spread) <= slack
+		return e.from.Sub(o.lastFailureAt) <= slack
 	}
-	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.spread) <= maxEffectDelay ||
+	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.lastFailureAt) <= maxEffectDelay ||
 		e.consequence() && slices.ContainsFunc(o.events, explains)
 }
 
@@ -144,14 +147,15 @@ func (o *outage) cannotCause(e event) bool {
 	return e.killed() && !slices.ContainsFunc(o.events, e.foreshadowedBy) || e.rule() == "R6" && o.cause().killed()
 }
 
-// leaves reports whether a bystander is the aftermath of the outage, because it began as one of its servers left.
-func (o *outage) leaves(bystander event) bool {
+// isAftermath reports whether a harmless warning belongs to the outage, because it began as one of the outage's servers
+// left.
+func (o *outage) isAftermath(warning event) bool {
 	return slices.ContainsFunc(o.events, func(e event) bool {
-		return e.left != nil && within(bystander.from, e.left.Left, e.left.Left.Add(slack))
+		return e.left != nil && within(warning.from, e.left.Left, e.left.Left.Add(slack))
 	})
 }
 
-// concerns reports whether the outage has a failure of the event's own side, which is HBase or the quorum.
+// concerns reports whether the outage has a failure in the same system as the event: HBase, or the quorum.
 func (o *outage) concerns(e event) bool {
 	if e.restart != nil {
 		e = e.restart[0]
@@ -159,12 +163,12 @@ func (o *outage) concerns(e event) bool {
 	return slices.ContainsFunc(o.events, func(own event) bool { return (own.member != nil) == (e.member != nil) })
 }
 
-// surrounds reports whether an event that is no failure is part of the outage's beginning, or of its end.
+// surrounds reports whether an event other than a failure is part of the outage's beginning, or of its end.
 func (o *outage) surrounds(e event) bool {
-	if o.events[0].bystander() {
+	if o.events[0].harmless() {
 		return false
 	}
-	end := earlier(o.until.Add(slack), o.spread.Add(maxEffectDelay))
+	end := earlier(o.until.Add(slack), o.lastFailureAt.Add(maxEffectDelay))
 	masterless := func(own event) bool { return own.rule() == "M2" }
 	if e.belongsToStart() && within(e.from, o.from.Add(-slack), o.from) && slices.ContainsFunc(o.events, masterless) {
 		return true // that start has failed
@@ -181,8 +185,8 @@ func (o *outage) endsWith(e event) bool {
 	return e.until.After(o.from) && within(o.until, e.from.Add(-time.Second), e.until.Add(burstInterval))
 }
 
-// findEnds sets the prelude and the cure, each to the latest of the likeliest events.
-func (o *outage) findEnds(events []event) {
+// findPreludeAndCure sets the prelude and the cure, each to the latest of the likeliest events.
+func (o *outage) findPreludeAndCure(events []event) {
 	likelier := func(e event, than *event) bool {
 		return o.likelihood(e) > 0 && o.concerns(e) && (than == nil || o.likelihood(e) >= o.likelihood(*than))
 	}
@@ -203,7 +207,7 @@ func (o *outage) likelihood(e event) int {
 		return 3
 	case e.recovery():
 		return 2
-	case e.change() && (!first.bystander() || !e.is(hbasemodel.TableState)):
+	case e.change() && (!first.harmless() || !e.is(hbasemodel.TableState)):
 		return 1
 	}
 	return 0
@@ -216,7 +220,7 @@ func (o *outage) cause() event {
 		case e.restored() && e.left.Role == hbasemodel.RoleRegionServer,
 			e.left != nil && (e.left.AbortReason != "" || e.left.Paused || !e.left.MachineLost.IsZero()):
 			return 0
-		case e.failure() && !e.consequence() && !e.bystander():
+		case e.failure() && !e.consequence() && !e.harmless():
 			return 1
 		case e.failure():
 			return 2
@@ -241,7 +245,8 @@ func (o *outage) effect() event {
 	return worst[0]
 }
 
-// worst returns the most severe failures. That servers are down is critical only while its consequences are.
+// worst returns the most severe failures. A finding that servers are down (R13) counts as critical only while its
+// consequences are.
 func (o *outage) worst() []event {
 	all, _ := split(o.events, func(e event) bool { return e.severity() == o.severity })
 	_, others := split(all, func(e event) bool { return e.rule() == "R13" && !e.until.Equal(forever) })
@@ -263,7 +268,7 @@ func (o *outage) worstUntil() (until time.Time) {
 	return until
 }
 
-// unseen reports whether the outage went out of sight before it ended.
+// unseen reports whether the outage's end was not observed.
 func (o *outage) unseen() bool {
 	until := o.worstUntil()
 	return slices.ContainsFunc(o.events, func(e event) bool {

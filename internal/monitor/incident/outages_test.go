@@ -36,9 +36,11 @@ func TestHeadingsSayWhatHappened(t *testing.T) {
 	}
 }
 
-func TestOverview(t *testing.T) {
+func TestOverviewSumsUpOutagesAndWatchedTime(t *testing.T) {
 	f := quietFacts(t)
-	f.To, f.Verdicts = minute(60), []apitypes.Period{{minute(-9), minute(7), "healthy"}, {minute(50), minute(99), unchecked}}
+	f.To, f.Verdicts = minute(60), []apitypes.Period{
+		{minute(-9), minute(7), "healthy"}, {minute(50), minute(99), unchecked},
+	}
 	f.Problems = []Problem{
 		problem("A5", doctor.Critical, -5, 1), problem("M2", doctor.Critical, 52, 54),
 		problem("P3", doctor.Warning, 20, 30),

@@ -14,11 +14,16 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// episode words an outage. Its heading says what happened, and its details add the cause and the cure.
-func (f *Facts) episode(o *outage) apitypes.Outage {
-	p := apitypes.Outage{Entry: apitypes.Entry{Time: o.from, Tone: apitypes.Bad, Severity: o.severity, Count: len(o.events)}}
+// This file describes an outage for users: a heading with what happened and for how long, and details with the cause
+// and the cure.
+
+// describeOutage returns the entry for an outage, with its events below it.
+func (f *Facts) describeOutage(o *outage) apitypes.Outage {
+	p := apitypes.Outage{
+		Entry: apitypes.Entry{Time: o.from, Tone: apitypes.Bad, Severity: o.severity, Count: len(o.events)},
+	}
 	effect, cause := o.effect(), o.cause()
-	told := []event{effect, cause}
+	mentioned := []event{effect, cause}
 	p.Text, p.Details = f.heading(o, effect)
 	if o.prelude != nil {
 		p.Details = append(p.Details, "just before: "+f.entry(*o.prelude).Text)
@@ -28,17 +33,17 @@ func (f *Facts) episode(o *outage) apitypes.Outage {
 		p.Until, p.Details = o.until, append(p.Details, f.describeCure(o)...)
 	}
 	if o.cure != nil {
-		told = append(told, *o.cure)
+		mentioned = append(mentioned, *o.cure)
 	}
 	lost := slices.ContainsFunc(o.events, func(e event) bool { return e.left != nil })
-	_, shown := split(o.events, func(e event) bool { // these are among the open problems, or other entries cover them
-		a := e.problem()
+	_, shown := split(o.events, func(e event) bool { // these are among the open findings, or other entries cover them
+		a := e.finding()
 		return a != nil &&
 			(e.until.Equal(forever) || a.Severity != doctor.Critical && (a.Cause != "" || a.Rule == "R13" && lost))
 	})
 	for _, group := range fold(shown, anyPause) {
 		e := f.entry(group...)
-		e.Told = slices.ContainsFunc(told, func(t event) bool {
+		e.Told = slices.ContainsFunc(mentioned, func(t event) bool {
 			return slices.ContainsFunc(group, t.same) || group[0].restates(t)
 		})
 		p.Entries = append(p.Entries, e)
@@ -46,31 +51,31 @@ func (f *Facts) episode(o *outage) apitypes.Outage {
 	return p
 }
 
-// restates reports whether the event says the same as another one, from another source.
+// restates reports whether the event gives the same information as another one, from another source.
 func (e event) restates(other event) bool {
 	switch e.rule() {
 	case "R13":
 		return other.left != nil
 	case "R6", "R11":
-		return other.left != nil && other.left.Server.String() == e.problem().Subject
+		return other.left != nil && other.left.Server.String() == e.finding().Subject
 	}
 	return e.gap == noMaster && other.rule() == "M2"
 }
 
 // group returns the outage's events that share an entry with e.
 func (o *outage) group(e event) []event {
-	key := e.likeness()
-	alike, _ := split(o.events, func(other event) bool { return key != "" && other.likeness() == key })
+	key := e.groupKey()
+	alike, _ := split(o.events, func(other event) bool { return key != "" && other.groupKey() == key })
 	if len(alike) == 0 {
 		return []event{e}
 	}
 	return alike
 }
 
-// heading says what happened and for how long. The details have what else the doctor said about it.
+// heading describes what happened and for how long. The details have the rest of the doctor's message.
 func (f *Facts) heading(o *outage, effect event) (text string, details []string) {
 	group, until := o.group(effect), o.worstUntil()
-	text, isState := f.happened(group)
+	text, isState := f.describeFailures(group)
 	length := o.atLeast() + f.length(o.from, until)
 	throughout := effect.from.Sub(o.from) < time.Second && until.Sub(effect.until) < time.Second
 	whole := ", with effects for " + length
@@ -80,7 +85,7 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 	case effect.left != nil && isState && throughout && !o.unseen():
 		text += " for " + f.downtime(group)
 	case !until.After(o.from):
-	case !isState && effect.member != nil && throughout: // its words have the length
+	case !isState && effect.member != nil && throughout: // its text includes the length
 	case !isState:
 		text += whole
 	case throughout:
@@ -96,7 +101,7 @@ func (f *Facts) heading(o *outage, effect event) (text string, details []string)
 	if o.severity != doctor.Critical {
 		text = "Warning: " + text
 	}
-	if a := effect.problem(); a != nil && !effect.until.Equal(forever) {
+	if a := effect.finding(); a != nil && !effect.until.Equal(forever) {
 		rest := strings.TrimLeft(strings.TrimPrefix(a.Message, clause(a)), ".:, ")
 		rest = strings.TrimPrefix(rest, "although ")
 		details = []string{strings.TrimSuffix("found by "+a.Rule+repeats(group, 1)+": "+rest, ": ")}
@@ -108,10 +113,11 @@ func lastUntil(events []event) time.Time {
 	return slices.MaxFunc(events, func(a, b event) int { return a.until.Compare(b.until) }).until
 }
 
-// downtime says how long it took until the last server of a group of departures was back.
+// downtime formats how long it took until the last server of a group of departures was back.
 func (f *Facts) downtime(group []event) string {
 	length := f.length(group[0].from, lastUntil(group))
-	if l := group[0].left; serverstate.Restored(l) || l.Cause == hbasemodel.CauseUnknown && group[0].from.Equal(l.Left) {
+	if l := group[0].left; serverstate.Restored(l) ||
+		l.Cause == hbasemodel.CauseUnknown && group[0].from.Equal(l.Left) {
 		return "at least " + length // nobody knows when it stopped working
 	}
 	return length
@@ -150,11 +156,11 @@ func clause(a *doctor.Anomaly) string {
 	return text
 }
 
-// happened words a group of failures. isState means that the words describe a state, and not an event.
-func (f *Facts) happened(group []event) (text string, isState bool) {
+// describeFailures describes a group of failures. isState means that the text describes a state, and not an event.
+func (f *Facts) describeFailures(group []event) (text string, isState bool) {
 	switch e := group[0]; {
-	case e.problem() != nil:
-		return inPast(strings.Replace(clause(e.problem()), " of table ", " of ", 1))
+	case e.finding() != nil:
+		return inPast(strings.Replace(clause(e.finding()), " of table ", " of ", 1))
 	case e.left != nil:
 		names, verb := addresses(group), " was"
 		if len(names) > 1 {
@@ -173,14 +179,14 @@ func (f *Facts) happened(group []event) (text string, isState bool) {
 
 // who names the servers of a group of departures, for the start of a line.
 func (f *Facts) who(group []event) string {
-	var leavers []*hbasemodel.Leaver
+	var departed []*hbasemodel.Leaver
 	for _, e := range slices.Backward(group) {
-		leavers = append(leavers, e.left)
+		departed = append(departed, e.left)
 	}
-	return textfmt.Capitalize(who(f.Snapshot, leavers, f.Sessions))
+	return textfmt.Capitalize(who(f.Snapshot, departed, f.Sessions))
 }
 
-// describeCause words the cause of an outage. named means that the heading has its subject.
+// describeCause describes the cause of an outage. named means that the heading already names its subject.
 func (f *Facts) describeCause(o *outage, cause event, named bool) []string {
 	switch e, group := cause, o.group(cause); {
 	case e.left != nil:
@@ -189,8 +195,8 @@ func (f *Facts) describeCause(o *outage, cause event, named bool) []string {
 		return []string{"cause: " + e.member.Reason}
 	case named:
 		return nil
-	case e.problem() != nil:
-		return []string{"cause: " + e.problem().Message + " (" + e.rule() + ")"}
+	case e.finding() != nil:
+		return []string{"cause: " + e.finding().Message + " (" + e.rule() + ")"}
 	default:
 		return []string{"cause: " + f.entry(e).Text}
 	}
@@ -204,7 +210,7 @@ func (f *Facts) describeLoss(group []event, start time.Time, named bool) []strin
 	case len(addresses(group)) > 1:
 		subject = "they"
 	}
-	lines := []string{"cause: " + subject + " " + f.fate(group[len(group)-1].left)}
+	lines := []string{"cause: " + subject + " " + f.describeDeparture(group[len(group)-1].left)}
 	if !named && measurable(group) {
 		lines = append(lines, "down for "+f.downtime(group))
 	}
@@ -214,7 +220,7 @@ func (f *Facts) describeLoss(group []event, start time.Time, named bool) []strin
 	return lines
 }
 
-// after places a moment in an outage.
+// after describes a moment by its offset from the start of an outage.
 func after(start time.Duration) string {
 	if start < time.Second {
 		return ", when this began"
@@ -222,8 +228,8 @@ func after(start time.Duration) string {
 	return ", " + textfmt.Duration(start) + " after this began"
 }
 
-// fate says what a server did, as the predicate of a sentence.
-func (f *Facts) fate(l *hbasemodel.Leaver) string {
+// describeDeparture describes how a server left, as the predicate of a sentence.
+func (f *Facts) describeDeparture(l *hbasemodel.Leaver) string {
 	quotes := func(p Problem) bool { return strings.Contains(p.Message, l.AbortReason) }
 	verb := "left"
 	switch {

@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
+// This file sums up a period: in one line of text, and as the verdict over time.
+
 // overview sums the period up: "2 outages, 3 min 7 s in all; watched for 17 of 60 min".
 func (f *Facts) overview(outages []*outage, events []event) string {
 	var critical []apitypes.Period
@@ -26,7 +28,7 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	}
 	var parts []string
 	absence, alone := f.ownAbsence()
-	unread := f.unreadRows(events, critical)
+	unread := f.describeUnavailable(events, critical)
 	switch {
 	case len(critical) > 0:
 		length := atLeast + textfmt.Duration(f.total(critical))
@@ -50,9 +52,9 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	return strings.Join(parts, "; ")
 }
 
-// unreadRows says what kept clients from their rows outside the critical periods, or returns "". Nobody records when
-// the regions of a failed server opened again.
-func (f *Facts) unreadRows(events []event, critical []apitypes.Period) string {
+// describeUnavailable describes what kept clients from their rows outside the critical periods, or returns "". Nobody
+// records when the regions of a failed server opened again.
+func (f *Facts) describeUnavailable(events []event, critical []apitypes.Period) string {
 	var gaps []apitypes.Period
 	failed := map[string]bool{}
 	for _, e := range events {
@@ -86,7 +88,7 @@ func (f *Facts) total(periods []apitypes.Period) (sum time.Duration) {
 	return sum
 }
 
-// describeWatch says how much of a period the doctor watched. Rounding never hides a break.
+// describeWatch describes how much of a period the doctor watched. Rounding never hides a break.
 func describeWatch(watched, whole time.Duration) string {
 	if watched == 0 {
 		return "not watched, so only the znodes tell"
@@ -112,8 +114,8 @@ func describeWatch(watched, whole time.Duration) string {
 
 const unchecked = "unchecked"
 
-// verdicts covers the incident with periods. A problem also counts where the verdict was unchecked, and before the
-// records begin. A break in the records stays unknown.
+// verdicts returns the verdict for every part of the incident. Where the recorded verdict was unchecked, and before the
+// records begin, a finding determines it. A break in the records stays unchecked.
 func (f *Facts) verdicts(outages []*outage) (all []apitypes.Period) {
 	var recorded []apitypes.Period
 	for n, p := range f.Verdicts {
@@ -124,7 +126,9 @@ func (f *Facts) verdicts(outages []*outage) (all []apitypes.Period) {
 			recorded = append(recorded, p)
 		}
 	}
-	layers := [][]apitypes.Period{recorded, problemPeriods(outages, doctor.Critical), problemPeriods(outages, doctor.Warning)}
+	layers := [][]apitypes.Period{
+		recorded, findingPeriods(outages, doctor.Critical), findingPeriods(outages, doctor.Warning),
+	}
 	for from := f.From; from.Before(f.To); {
 		next := periodAt(layers, from, f.To)
 		if last := len(all) - 1; last >= 0 && all[last].State == next.State {
@@ -137,11 +141,11 @@ func (f *Facts) verdicts(outages []*outage) (all []apitypes.Period) {
 	return all
 }
 
-// problemPeriods returns the times of the findings of one severity, in the order of their starts.
-func problemPeriods(outages []*outage, severity doctor.Severity) (all []apitypes.Period) {
+// findingPeriods returns the times of the findings of one severity, in the order of their starts.
+func findingPeriods(outages []*outage, severity doctor.Severity) (all []apitypes.Period) {
 	for _, o := range outages {
 		for _, e := range o.events {
-			if e.problem() != nil && e.severity() == severity {
+			if e.finding() != nil && e.severity() == severity {
 				all = append(all, apitypes.Period{e.from, e.until, string(severity)})
 			}
 		}
@@ -150,7 +154,8 @@ func problemPeriods(outages []*outage, severity doctor.Severity) (all []apitypes
 	return all
 }
 
-// periodAt returns the period that begins at from, by the first layer that has one. It drops those that are over.
+// periodAt returns the period that begins at from, taken from the first layer that covers that time. It removes the
+// periods that are over from the layers.
 func periodAt(layers [][]apitypes.Period, from, until time.Time) apitypes.Period {
 	for n, layer := range layers {
 		for len(layer) > 0 && !layer[0].Until.After(from) {

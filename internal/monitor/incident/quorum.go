@@ -18,21 +18,25 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// toldByEvents are the rules about lost majorities, members and writes. The quorum's events say the same, and can tell
-// a planned stop from a failure.
-var toldByEvents = []string{"Q1", "Q2", "Q10"}
+// This file covers the quorum's own part in an incident: its members' events, the periods in which it served no client,
+// and its load.
 
-// memberFindings returns the quorum's own problems that have ended. They form no outage, because most harm no client.
+// coveredByEvents are the rules about lost majorities, members and writes. The quorum's events carry the same
+// information, and also distinguish a planned stop from a failure.
+var coveredByEvents = []string{"Q1", "Q2", "Q10"}
+
+// memberFindings returns the findings about the quorum that have ended. They form no outage, because most harm no
+// client.
 func (f *Facts) memberFindings() (all []event) {
 	for _, p := range f.MemberPast {
-		if p.Severity != doctor.Info && !p.Over.Before(f.From) && !slices.Contains(toldByEvents, p.Rule) {
+		if p.Severity != doctor.Info && !p.Over.Before(f.From) && !slices.Contains(coveredByEvents, p.Rule) {
 			all = append(all, event{from: p.Since, until: p.Over, row: p.row()})
 		}
 	}
 	return all
 }
 
-// memberEntries words each of the quorum's events and ended problems, in chronological order.
+// memberEntries describes each of the quorum's events and ended findings, in chronological order.
 func (f *Facts) memberEntries() (all []apitypes.Entry) {
 	events := f.memberFindings()
 	for _, m := range f.Members {
@@ -69,7 +73,7 @@ func memberTone(e membership.MemberEvent) apitypes.Tone {
 	return apitypes.Bad
 }
 
-// MemberEntry words an event of the quorum itself.
+// MemberEntry describes an event of the quorum itself.
 func MemberEntry(e membership.MemberEvent) apitypes.Entry {
 	lasted := textfmt.Duration(time.Duration(e.LastedMs) * time.Millisecond)
 	entry := apitypes.Entry{Time: e.Time, Tone: memberTone(e), Count: 1}
@@ -98,8 +102,8 @@ func MemberEntry(e membership.MemberEvent) apitypes.Entry {
 			entry.Text += ", and lost the writes between " + stamp(e.From) + " and " + stamp(e.To)
 		}
 	case membership.MemberRestored:
-		entry.Text = "The quorum was restored from a snapshot that was " + textfmt.Duration(max(e.Time.Sub(e.From), 0)) +
-			" old"
+		entry.Text = "The quorum was restored from a snapshot that was " +
+			textfmt.Duration(max(e.Time.Sub(e.From), 0)) + " old"
 	case membership.MemberLeads:
 		entry.Text = "Quorum member " + e.Member + " became the leader"
 		if e.LastedMs > 0 {
@@ -117,8 +121,8 @@ func MemberEntry(e membership.MemberEvent) apitypes.Entry {
 	return entry
 }
 
-// minAbsence is the shortest absence that counts, and the shortest return between two. Their ends are known to a
-// second or two.
+// minAbsence is the shortest absence that counts, and the shortest time that separates two absences. Their times are
+// accurate to a second or two.
 const minAbsence = 3 * time.Second
 
 // Absence is a time in which one server of the quorum served no client. Down means that it did not run, or was still
@@ -128,11 +132,11 @@ type Absence struct {
 	Down        bool
 }
 
-// Attendance has what each server of the quorum has recorded about itself.
+// Attendance has the absences that each server of the quorum has recorded about itself.
 type Attendance struct {
-	// Self is the server that tells the story.
+	// Self is the server that builds the report.
 	Self string
-	// Absences has an entry for each server that has answered, by name, in the time of Self's clock.
+	// Absences has an entry for each server that has answered, by name. The times are converted to Self's clock.
 	Absences map[string][]Absence
 	// Size is the number of servers, or 0 if that is not known. External means that one of them is enough to serve.
 	Size     int
@@ -182,11 +186,11 @@ func (f *Facts) jointAbsences() (all []Absence) {
 			all = append(all, Absence{From: from, Until: s.at})
 		}
 	}
-	return slices.DeleteFunc(all, func(a Absence) bool { return f.moving(a) || f.strangerAfter(a.From) })
+	return slices.DeleteFunc(all, func(a Absence) bool { return f.duringMove(a) || f.unknownServerAfter(a.From) })
 }
 
-// moving reports whether the clients belonged to a ZooKeeper during an absence, or were on their way.
-func (f *Facts) moving(a Absence) bool {
+// duringMove reports whether the clients were on a ZooKeeper during an absence, or were being moved to or from it.
+func (f *Facts) duringMove(a Absence) bool {
 	return slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
 		afterStart, beforeEnd := a.Until.After(e.Time), a.From.Before(endOf(e, nil))
 		return e.Command == "move" && beforeEnd || e.Command == "leave" && afterStart ||
@@ -194,16 +198,17 @@ func (f *Facts) moving(a Absence) bool {
 	})
 }
 
-// strangerAfter reports whether a server that has not answered may have served an external etcd at a time.
-func (f *Facts) strangerAfter(at time.Time) bool {
+// unknownServerAfter reports whether, on an external etcd, a server that has not answered may have served clients at
+// the given time.
+func (f *Facts) unknownServerAfter(at time.Time) bool {
 	return f.Attendance.External && slices.ContainsFunc(f.Members, func(e membership.MemberEvent) bool {
 		_, answered := f.Attendance.Absences[e.Member]
 		return e.Member != "" && !answered && e.Time.After(at)
 	})
 }
 
-// membersWithOutages returns the quorum's events, completed by the outages that the servers' absences prove. A leader
-// records only those that it has lived through.
+// membersWithOutages returns the quorum's events, plus the outages that the servers' absences prove. A leader records
+// only the outages during which it was running.
 func (f *Facts) membersWithOutages() (all []membership.MemberEvent) {
 	outages := f.jointAbsences()
 	if len(outages) == 0 {
@@ -219,14 +224,14 @@ func (f *Facts) membersWithOutages() (all []membership.MemberEvent) {
 	for _, p := range f.merged(outages) {
 		all = append(all, membership.MemberEvent{
 			Time: p.From, Kind: membership.MemberOutage, LastedMs: p.Until.Sub(p.From).Milliseconds(),
-			Reason: f.blame(p),
+			Reason: f.describeDown(p),
 		})
 	}
 	return all
 }
 
-// blame says which servers were down in the middle of an outage, or returns "".
-func (f *Facts) blame(p apitypes.Period) string {
+// describeDown names the servers that were down in the middle of an outage, or returns "".
+func (f *Facts) describeDown(p apitypes.Period) string {
 	middle := p.From.Add(p.Until.Sub(p.From) / 2)
 	covers := func(a Absence) bool { return a.Down && within(middle, a.From, a.Until) }
 	down := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Attendance.Absences)), func(name string) bool {
@@ -243,8 +248,8 @@ func (f *Facts) blame(p apitypes.Period) string {
 	return ""
 }
 
-// ownAbsence says for how long this server served no client, apart from clean stops and the quorum's outages. alone
-// means that the others have recorded each of those times as this server's own failure.
+// ownAbsence describes for how long this server served no client, apart from clean stops and the quorum's outages.
+// alone means that the others have recorded each of those times as this server's own failure.
 func (f *Facts) ownAbsence() (text string, alone bool) {
 	own := slices.Clone(f.Attendance.Absences[f.Attendance.Self])
 	why := ""
@@ -255,15 +260,16 @@ func (f *Facts) ownAbsence() (text string, alone bool) {
 	}
 	var total time.Duration
 	alone = true
-	for _, p := range f.merged(slices.DeleteFunc(own, f.moving)) {
-		missed, told := false, false
+	for _, p := range f.merged(slices.DeleteFunc(own, f.duringMove)) {
+		missed, explained := false, false
 		for _, e := range f.Members {
 			during := !e.Time.After(p.Until) && !endOf(e, nil).Before(p.From)
 			down := e.Kind == membership.MemberDown && e.Member == f.Attendance.Self &&
 				within(e.Time, p.From.Add(-slack), p.From.Add(slack))
-			missed, told = missed || down, told || down && e.Stopped || during && e.Kind == membership.MemberOutage
+			missed = missed || down
+			explained = explained || down && e.Stopped || during && e.Kind == membership.MemberOutage
 		}
-		if length := p.Until.Sub(p.From); !told && length >= minAbsence {
+		if length := p.Until.Sub(p.From); !explained && length >= minAbsence {
 			total, alone = total+length, alone && missed
 		}
 	}
@@ -273,7 +279,7 @@ func (f *Facts) ownAbsence() (text string, alone bool) {
 	return "this server served no client for " + textfmt.Duration(total) + why, alone
 }
 
-// describeLoad says how busy the quorum was. It returns "" if that is not known.
+// describeLoad describes how busy the quorum was. It returns "" if that is not known.
 func (f *Facts) describeLoad() string {
 	var mean, slow float64
 	minutes := map[int64]float64{} // requests a second, of all members
@@ -300,10 +306,10 @@ func (f *Facts) describeLoad() string {
 	return text + "."
 }
 
-// troubleRows returns a row for each trouble of a member, however many minutes it lasted.
+// troubleRows returns one row for each disruption of a member, however many minutes it lasted.
 func (f *Facts) troubleRows() (rows []apitypes.DescribedEvent) {
 	for _, member := range slices.Sorted(maps.Keys(f.Loads)) {
-		open := -1 // the row of the current trouble
+		open := -1 // the row of the current disruption
 		for _, l := range f.Loads[member] {
 			note := troubleOf(f.unexplained(member, l))
 			if note != "" && member != "" {
@@ -322,8 +328,8 @@ func (f *Facts) troubleRows() (rows []apitypes.DescribedEvent) {
 	return rows
 }
 
-// unexplained removes the elections that have rows of their own, and what is normal when a member stops cleanly or
-// starts: a new leader, and its own absence.
+// unexplained returns a load without the disruptions that are already explained: elections that have rows of their own,
+// and the leader change and absence that are normal when a member starts or stops cleanly.
 func (f *Facts) unexplained(member string, l sourceapi.Load) sourceapi.Load {
 	for _, e := range f.Members {
 		during := within(e.Time, l.At.Add(-slack), l.At.Add(time.Minute+slack))

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
-func TestAbsences(t *testing.T) {
+func TestAbsencesOfTooManyServersAreAnOutage(t *testing.T) {
 	type (
 		servers = map[string][]Absence
 		events  = []membership.MemberEvent
@@ -49,13 +49,13 @@ func TestAbsences(t *testing.T) {
 	} {
 		f := quietFacts(t)
 		f.Members, f.Attendance = c.events, Attendance{"a", c.absences, 3, c.external}
-		story := Tell(f)
+		eventLog := Tell(f)
 		var page string
-		for _, o := range story.Outages {
+		for _, o := range eventLog.Outages {
 			page += fmt.Sprintln(o.Text, o.Details)
 		}
-		if !strings.HasPrefix(story.Overview, c.overview) || !strings.Contains(page, c.page) {
-			t.Errorf("%s: got %q and %q; want %q and %q", name, story.Overview, page, c.overview, c.page)
+		if !strings.HasPrefix(eventLog.Overview, c.overview) || !strings.Contains(page, c.page) {
+			t.Errorf("%s: got %q and %q; want %q and %q", name, eventLog.Overview, page, c.overview, c.page)
 		}
 	}
 }
@@ -66,7 +66,7 @@ type loaded = map[string][]sourceapi.Load
 func minute(n int) time.Time { return time.Date(2026, 3, 1, 3, n, 0, 0, time.UTC) }
 
 // A trouble of the quorum is one row, from its first minute until the first minute without it.
-func TestTroubles(t *testing.T) {
+func TestTroubleOfAMemberIsOneRow(t *testing.T) {
 	const slow = "02-04 at b, 2 writes took etcd half a second or longer"
 	for stopped, want := range map[string][]string{
 		"":  {"01-02 at b, no client was served for 1.5 s; etcd changed its leader once", slow},
@@ -79,13 +79,13 @@ func TestTroubles(t *testing.T) {
 			{At: minute(0)}, {At: minute(1), Leaders: 1, Away: 1500 * time.Millisecond},
 			{At: minute(2), SlowWrites: 2}, {At: minute(3), SlowWrites: 2}, {At: minute(4), Slow: 1},
 		}}
-		story := Tell(f)
+		eventLog := Tell(f)
 		var got []string
-		for _, h := range story.Rows {
+		for _, h := range eventLog.Rows {
 			got = append(got, h.Time.Format("04-")+h.Over.Format("04 ")+h.Note)
 		}
-		if !slices.Equal(got, want) || slices.Contains(story.Normal, f.describeLoad()) {
-			t.Errorf("%q stopped: got %q and %q; want %q, and no normal load", stopped, got, story.Normal, want)
+		if !slices.Equal(got, want) || slices.Contains(eventLog.Normal, f.describeLoad()) {
+			t.Errorf("%q stopped: got %q and %q; want %q, and no normal load", stopped, got, eventLog.Normal, want)
 		}
 	}
 }
@@ -114,13 +114,13 @@ func TestElectionIsOneRow(t *testing.T) {
 			{Time: minute(1).Add(30 * time.Second), Kind: membership.MemberLeads, Member: "b", LastedMs: 21},
 		}
 		f.Loads = loaded{"b": {{At: minute(1), Leaders: changes}, {At: minute(2)}}}
-		story := Tell(f)
+		eventLog := Tell(f)
 		var got []string
-		for _, e := range story.Unusual {
+		for _, e := range eventLog.Unusual {
 			got = append(append(got, e.Text), e.Details...)
 		}
-		if !slices.Equal(got, want) || len(story.Members) != 1 {
-			t.Errorf("%d new leaders: got %q and %+v; want %q and the election", changes, got, story.Members, want)
+		if !slices.Equal(got, want) || len(eventLog.Members) != 1 {
+			t.Errorf("%d new leaders: got %q and %+v; want %q and the election", changes, got, eventLog.Members, want)
 		}
 	}
 }

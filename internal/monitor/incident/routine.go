@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file recognizes routine work. It folds the many events of a cluster's start, or of a rolling restart, into one
+// event.
+
 // maxRestartStep is how long a server may take to come back in a rolling restart, and the next one to follow.
 const maxRestartStep = 15 * time.Minute
 
@@ -73,8 +76,9 @@ func foldRestarts(events []event) []event {
 	return sorted(append(foldSeries(hbase), foldSeries(quorum)...))
 }
 
-// returns maps the index of each stop to that of the server's return, if that came soon and no failure came between.
-func returns(events []event) map[int]int {
+// matchReturns maps the index of each stop to that of the server's return, if that came soon and no failure came
+// between.
+func matchReturns(events []event) map[int]int {
 	back, away := map[int]int{}, map[string]int{}
 	for n, e := range events {
 		stop, awaited := away[e.arrived()]
@@ -93,11 +97,11 @@ func returns(events []event) map[int]int {
 
 // breaksRoutine reports whether the event is a failure, other than a warning of the doctor or a possible stop.
 func (e event) breaksRoutine() bool {
-	return e.severity() == doctor.Critical || e.failure() && e.problem() == nil && e.stopped() == ""
+	return e.severity() == doctor.Critical || e.failure() && e.finding() == nil && e.stopped() == ""
 }
 
 func foldSeries(events []event) (all []event) {
-	back := returns(events)
+	back := matchReturns(events)
 	for first := 0; first < len(events); {
 		last, servers := seriesAt(events, first, back)
 		series := event{from: events[first].from, until: events[last].from}

@@ -16,12 +16,15 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file builds the rows of an incident: one described event for each change in the model, each finding, and each
+// run of changes by a client other than HBase. It also has the label of each kind of event.
+
 // maxChangeInterval is the longest pause between two changes that share a row.
 const maxChangeInterval = time.Second
 
 // rows returns all that happened to the cluster, in chronological order.
 func (f *Facts) rows() []apitypes.DescribedEvent {
-	rows := append(f.eventRows(), slices.Concat(strangerRows(f.Strangers), f.problemRows(), f.troubleRows())...)
+	rows := append(f.eventRows(), slices.Concat(foreignChangeRows(f.Strangers), f.findingRows(), f.troubleRows())...)
 	for n := range rows {
 		rows[n].Cluster = f.Snapshot.Cluster.Parent
 	}
@@ -34,7 +37,7 @@ func (f *Facts) eventRows() []apitypes.DescribedEvent {
 	for _, e := range f.Events {
 		switch e.Kind {
 		case hbasemodel.AnomalyRaised, hbasemodel.AnomalyCleared, hbasemodel.AnomalyDoubtful,
-			hbasemodel.DepartureExplained: // the problems and the departures have more detail
+			hbasemodel.DepartureExplained: // the findings and the departures have more detail
 		case hbasemodel.TableState:
 			rows = appendTableEvent(rows, e, tables)
 		default:
@@ -57,8 +60,8 @@ func (f *Facts) eventRows() []apitypes.DescribedEvent {
 	return rows
 }
 
-// problemRows returns the doctor's findings, except notices and early ones.
-func (f *Facts) problemRows() []apitypes.DescribedEvent {
+// findingRows returns the doctor's findings, except notices and early ones.
+func (f *Facts) findingRows() []apitypes.DescribedEvent {
 	rows := make([]apitypes.DescribedEvent, 0, len(f.Problems))
 	for _, p := range f.Problems {
 		if p.Severity != doctor.Info && !p.Early && !p.Since.After(f.To) {
@@ -77,8 +80,8 @@ func (p Problem) row() *apitypes.DescribedEvent {
 	return &h
 }
 
-// strangerRows returns a row for each run of changes of the same kind that one client made in quick succession.
-func strangerRows(changes []Change) (rows []apitypes.DescribedEvent) {
+// foreignChangeRows returns a row for each run of changes of the same kind that one client made in quick succession.
+func foreignChangeRows(changes []Change) (rows []apitypes.DescribedEvent) {
 	for len(changes) > 0 {
 		first, n := changes[0], 1
 		for n < len(changes) && changes[n].By == first.By && changes[n].Kind == first.Kind &&
@@ -118,25 +121,26 @@ func explainDeparture(h *apitypes.DescribedEvent, left []*hbasemodel.Leaver) {
 	d := left[at]
 	h.Time, h.Cause, h.Crashed, h.Exit, h.Note = d.Left, d.Cause, d.Crashed, d.Exit, d.Explanation
 	h.Tone = toneOf(d)
-	if sign := lastSign(d); sign.Before(d.Left) || sign.Equal(d.Heard) {
+	if sign := lastSignOfLife(d); sign.Before(d.Left) || sign.Equal(d.Heard) {
 		h.Heard = sign
 	}
 }
 
 // Topics lists all topics.
 var Topics = []apitypes.Topic{
-	apitypes.TopicMaster, apitypes.TopicServer, apitypes.TopicMeta, apitypes.TopicTable, apitypes.TopicReplication, apitypes.TopicWork, apitypes.TopicAnomaly, apitypes.TopicCluster,
+	apitypes.TopicMaster, apitypes.TopicServer, apitypes.TopicMeta, apitypes.TopicTable, apitypes.TopicReplication,
+	apitypes.TopicWork, apitypes.TopicAnomaly, apitypes.TopicCluster,
 	apitypes.TopicQuorum,
 }
 
-// wording is how a kind of event is shown to users.
-type wording struct {
+// label is how a kind of event is shown to users.
+type label struct {
 	topic apitypes.Topic
 	tone  apitypes.Tone
 	words string
 }
 
-var wordings = map[hbasemodel.EventKind]wording{
+var labels = map[hbasemodel.EventKind]label{
 	hbasemodel.ClusterFound:     {apitypes.TopicCluster, apitypes.Good, "Cluster found"},
 	hbasemodel.ClusterLost:      {apitypes.TopicCluster, apitypes.Bad, "Cluster removed"},
 	hbasemodel.ClusterUp:        {apitypes.TopicCluster, apitypes.Good, "Cluster started"},
@@ -186,11 +190,11 @@ var wordings = map[hbasemodel.EventKind]wording{
 	hbasemodel.ZnodeChanged:  {apitypes.TopicCluster, apitypes.Bad, "Znode"},
 }
 
-// Describe puts an event into words.
+// Describe adds the topic, tone and text with which an event is shown.
 func Describe(e hbasemodel.Event) apitypes.DescribedEvent {
-	t, ok := wordings[e.Kind]
+	t, ok := labels[e.Kind]
 	if !ok {
-		t = wording{apitypes.TopicCluster, apitypes.Plain, string(e.Kind)}
+		t = label{apitypes.TopicCluster, apitypes.Plain, string(e.Kind)}
 	}
 	h := apitypes.DescribedEvent{Event: e, Topic: t.topic, Tone: t.tone, Words: t.words, Subject: e.Name}
 	if e.Server.Host != "" {
@@ -243,7 +247,7 @@ var ruleNames = sync.OnceValue(func() map[string]string {
 	return names
 })
 
-// The Words of the events of tables that later events can change.
+// These are the Words of a table's events that are revised or checked when a later event arrives.
 const (
 	tableDropped  = "Table dropped"
 	znodeRemoved  = "Table's znode removed"
@@ -253,17 +257,17 @@ const (
 // maxTableStep is how long a table may be ENABLING or DISABLING before an incident lists that as an event of its own.
 const maxTableStep = 10 * time.Second
 
-// goals has the state in which each transitional state should end.
-var goals = map[string]string{
+// targetStates has the state in which each transitional state should end.
+var targetStates = map[string]string{
 	payload.TableEnabling.String():  payload.TableEnabled.String(),
 	payload.TableDisabling.String(): payload.TableDisabled.String(),
 }
 
-// tableWords returns the Words for a change of a table's state. The znode only mirrors that state, so its removal is no
-// drop if the table was in transition, or if the Note says that a client other than HBase removed it.
+// tableWords returns the Words for a change of a table's state. The znode only mirrors that state. So its removal does
+// not count as a drop if the table was in transition, or if the Note shows that a client other than HBase removed it.
 func tableWords(e hbasemodel.Event) string {
 	switch {
-	case e.New == "" && e.Origin.Path != "" && (goals[e.Old] != "" || e.Note != ""):
+	case e.New == "" && e.Origin.Path != "" && (targetStates[e.Old] != "" || e.Note != ""):
 		return znodeRemoved
 	case e.New == "":
 		return tableDropped
@@ -281,12 +285,14 @@ func tableWords(e hbasemodel.Event) string {
 
 // appendTableEvent adds a row for a change of a table's state, or completes that of a transition that ended promptly.
 // last holds the latest row of each table.
-func appendTableEvent(rows []apitypes.DescribedEvent, e hbasemodel.Event, last map[string]int) []apitypes.DescribedEvent {
+func appendTableEvent(
+	rows []apitypes.DescribedEvent, e hbasemodel.Event, last map[string]int,
+) []apitypes.DescribedEvent {
 	h := Describe(e)
 	h.TableCreated = e.Old == "" && e.New == payload.TableEnabling.String() && !strings.HasPrefix(e.Name, "hbase:")
 	if at, known := last[e.Name]; known {
 		switch before := &rows[at]; {
-		case e.New != "" && e.New == goals[before.New] && e.Time.Sub(before.Time) <= maxTableStep &&
+		case e.New != "" && e.New == targetStates[before.New] && e.Time.Sub(before.Time) <= maxTableStep &&
 			before.Words != znodeRestored:
 			e.Old = before.Old
 			h = Describe(e)

@@ -15,7 +15,7 @@ import (
 )
 
 // The last heartbeat is estimated from the timeout only if the timeout began with that heartbeat.
-func TestLastHeartbeatIsReckoned(t *testing.T) {
+func TestLastHeartbeatIsEstimatedOnlyForAnExpiry(t *testing.T) {
 	left := time.Unix(1000, 0)
 	for cause, want := range map[hbasemodel.Cause]time.Time{
 		hbasemodel.CauseExpired:  left.Add(-40 * time.Second),
@@ -31,7 +31,7 @@ func TestLastHeartbeatIsReckoned(t *testing.T) {
 }
 
 // Every kind of event has words, and a topic that a filter offers.
-func TestEveryEventIsTold(t *testing.T) {
+func TestEveryEventHasALabel(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../../hbasemodel/event.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -51,17 +51,17 @@ func TestEveryEventIsTold(t *testing.T) {
 			t.Fatal(err)
 		}
 		kinds++
-		if told := wordings[hbasemodel.EventKind(text)]; told.words == "" || !slices.Contains(Topics, told.topic) {
-			t.Errorf("%s is told as %+v", text, told)
+		if got := labels[hbasemodel.EventKind(text)]; got.words == "" || !slices.Contains(Topics, got.topic) {
+			t.Errorf("%s is told as %+v", text, got)
 		}
 		return true
 	})
-	if kinds != len(wordings) || kinds < 30 {
-		t.Errorf("%d kinds, %d tellings", kinds, len(wordings))
+	if kinds != len(labels) || kinds < 30 {
+		t.Errorf("%d kinds, %d tellings", kinds, len(labels))
 	}
 }
 
-func TestStoryOfATable(t *testing.T) {
+func TestTableStatesBecomeRows(t *testing.T) {
 	for _, c := range []struct {
 		states string // "-" is no znode
 		step   time.Duration
@@ -81,7 +81,8 @@ func TestStoryOfATable(t *testing.T) {
 			"00:00 Table dropped; 00:02 Table created",
 		},
 	} {
-		all, last, states := []apitypes.DescribedEvent{}, map[string]int{}, strings.Split(strings.ReplaceAll(c.states, "-", ""), " ")
+		all, last, states := []apitypes.DescribedEvent{}, map[string]int{},
+			strings.Split(strings.ReplaceAll(c.states, "-", ""), " ")
 		for n, state := range states[1:] {
 			all = appendTableEvent(all, hbasemodel.Event{
 				Kind: hbasemodel.TableState, Name: "z", Old: states[n], New: state,

@@ -130,8 +130,8 @@ func TestFaults(t *testing.T) {
 			return err
 		}, NoCluster, payload.ServerName{}},
 		"busy": {func(q quorum) { q.up(h.Meta, h.Master) }, Options{AtOnce: 1}, func(a *Pool) error {
-			a.turns <- struct{}{}
-			defer func() { <-a.turns }()
+			a.slots <- struct{}{}
+			defer func() { <-a.slots }()
 			return locating(a)
 		}, Busy, payload.ServerName{}},
 	} {

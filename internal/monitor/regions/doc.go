@@ -1,4 +1,4 @@
-// Package atlas answers, for all clusters of a quorum, where rows are and what tables
+// Package regions answers, for all clusters of a quorum, where rows are and what tables
 // look like, to those who serve it to others: a Locator and a Catalog for each cluster,
 // made when it is asked for the first time.
 //
@@ -11,6 +11,6 @@
 //     should check;
 //   - the view that For returns for a visitor tells nothing that took credentials to read.
 //
-// It asks of the caller a model that somebody keeps up to date. An Pool is safe for
+// It asks of the caller a model that somebody keeps up to date. A Pool is safe for
 // concurrent use; Close ends what is under way and waits for it.
 package regions

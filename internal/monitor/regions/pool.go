@@ -21,60 +21,65 @@ import (
 	"github.com/hquorum/hquorum/locate"
 )
 
-// What holds where Options say nothing.
+// This file implements the locator pool. It creates a Locator and a Catalog for a cluster on first use, bounds the
+// number and duration of look-ups, and adds what the model knows about each region's server to the results.
+
+// Defaults and limits.
 const (
 	defaultTimeout = 5 * time.Second
 	defaultAtOnce  = 64
-	// mostClusters bounds the clusters that are asked; a quorum has a handful.
-	mostClusters = 64
-	// mostRegions bounds what is kept of one cluster, some 300 bytes a region.
-	mostRegions = 200_000
+	// maxClusters bounds the clusters in the pool. A quorum usually has only a few.
+	maxClusters = 64
+	// maxRegions bounds the cached regions of one cluster, which take about 300 bytes each.
+	maxRegions = 200_000
 )
 
-// ErrBusy: as many questions as are allowed are under way. The others are unharmed.
+// ErrBusy means that Options.AtOnce look-ups are already running. Those are not affected.
 var ErrBusy = errors.New("too many look-ups are under way")
 
-// Options are what an Pool is told. Model is required.
+// Options configure a Pool. Model is required.
 type Options struct {
-	// Model is kept up to date by somebody else, and Away says why it is not for the
-	// moment; nil: it always is.
+	// Model is kept up to date by the caller. Away returns an error while it is not. If Away is nil, Model always
+	// counts as up to date.
 	Model *hbasemodel.Model
 	Away  func() error
-	// Timeout bounds a question: 5 s if it is 0.
+	// Timeout bounds a look-up. The default is 5 s.
 	Timeout time.Duration
-	// AtOnce bounds the questions under way: 64 if it is 0.
+	// AtOnce bounds the concurrent look-ups. The default is 64.
 	AtOnce int
-	// TTL is how long a location is kept that nothing speaks against: locate's if 0.
+	// TTL is how long a location is cached, unless something shows that it is wrong. The default is that of package
+	// locate.
 	TTL time.Duration
 	RPC hbaserpc.Options
 	// ClusterRPC, if set, adapts RPC to the cluster under parent. Use it to keep credentials from
 	// clusters that any client of the quorum could have made up (hbaserpc.Options.MayLogIn).
 	ClusterRPC func(o hbaserpc.Options, parent string) hbaserpc.Options
-	// Call, if set, calls the servers of the regions that were found, and tells the Model
-	// how that went (SetProbes). Without it, an answer goes by what the Model knows.
+	// Call, if set, probes the servers of the regions that were found, and stores the results in the Model (SetProbes).
+	// Without it, a response relies on what the Model already knows.
 	Call func(ctx context.Context, servers []payload.ServerName)
 	Log  zerolog.Logger
 }
 
-// Pool knows where rows are. Make it with New.
+// Pool finds the regions and schemas of all clusters of a quorum. Create it with New.
 type Pool struct {
 	*pool
-	// seen is the model that the reader sees. If it is not Options.Model, the reader is a visitor.
-	seen *hbasemodel.Model
+	// reader is the model that the caller may see. If it is not Options.Model, the caller is a visitor.
+	reader *hbasemodel.Model
 }
 
-// pool is what an Pool shares with its views.
+// pool is the state that a Pool shares with its views.
 type pool struct {
 	o      Options
 	quorum *hbaseclient.Quorum
-	turns  chan struct{} // holds a token for each question under way
+	slots  chan struct{} // holds a token for each running look-up
 
+	// mu guards closed and clusters. clusters has at most maxClusters entries, and none while closed is set.
 	mu       sync.Mutex
 	closed   bool
 	clusters map[string]*cluster // by parent
 }
 
-// cluster is who answers for one.
+// cluster holds the clients for one HBase cluster.
 type cluster struct {
 	locator *locate.Locator
 	catalog *catalog.Catalog
@@ -86,17 +91,17 @@ func (c *cluster) close() {
 	c.rpc.Close()
 }
 
-// New makes an Pool. It must be closed.
+// New returns a Pool, which must be closed.
 func New(o Options) *Pool {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	return &Pool{seen: o.Model, pool: &pool{
+	return &Pool{reader: o.Model, pool: &pool{
 		o: o, quorum: hbaseclient.NewQuorum(o.Model, o.Away), clusters: map[string]*cluster{},
-		turns: make(chan struct{}, cmp.Or(o.AtOnce, defaultAtOnce)),
+		slots: make(chan struct{}, cmp.Or(o.AtOnce, defaultAtOnce)),
 	}}
 }
 
-// For returns a view of a, which may be nil, for the reader of a model. If that is a Public one, the view refuses
-// questions with hbasemodel.ErrHidden wherever HBase's answers are protected.
+// For returns a view of the pool for a caller that may see the given model. If that is a Public model, the view refuses
+// look-ups with hbasemodel.ErrHidden wherever HBase's responses are protected. For returns nil for a nil pool.
 func (a *Pool) For(reader *hbasemodel.Model) *Pool {
 	if a == nil || !reader.IsPublic() {
 		return a
@@ -106,21 +111,21 @@ func (a *Pool) For(reader *hbasemodel.Model) *Pool {
 
 var errProtected = fmt.Errorf("the regions and schemas of this cluster %w without a login", hbasemodel.ErrHidden)
 
-// refusal returns why the reader may not ask about a cluster, or nil.
-func (a *Pool) refusal(parent string) error {
-	if !a.seen.IsPublic() {
+// checkAccess returns an error if this view may not query a cluster.
+func (a *Pool) checkAccess(parent string) error {
+	if !a.reader.IsPublic() {
 		return nil
 	}
-	if _, err := a.seen.Cluster(parent); err != nil {
+	if _, err := a.reader.Cluster(parent); err != nil {
 		return err
 	}
-	if a.seen.Secrecy(parent).Answers || a.o.Model.Secrecy(parent).Answers {
+	if a.reader.Secrecy(parent).Answers || a.o.Model.Secrecy(parent).Answers {
 		return errProtected
 	}
 	return nil
 }
 
-// Close ends what is under way.
+// Close closes the clients of all clusters, which ends the running look-ups.
 func (a *Pool) Close() {
 	a.mu.Lock()
 	a.closed = true
@@ -132,16 +137,15 @@ func (a *Pool) Close() {
 	}
 }
 
-// Reopen lets a closed Pool answer again.
+// Reopen lets a closed Pool serve look-ups again.
 func (a *Pool) Reopen() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.closed = false
 }
 
-// cluster gives who answers for a cluster that the model knows. The error matches
-// hbasemodel.ErrNoCluster, locate.ErrQuorum where nothing was seen yet, or
-// locate.ErrClosed.
+// cluster returns the clients for a cluster that the model knows, and creates them if needed. The error matches
+// hbasemodel.ErrNoCluster, locate.ErrClosed, or locate.ErrQuorum if the tree has not been read yet.
 func (a *Pool) cluster(parent string) (*cluster, error) {
 	if err := a.quorum.Unseen(); err != nil {
 		return nil, err
@@ -157,15 +161,15 @@ func (a *Pool) cluster(parent string) (*cluster, error) {
 	if c := a.clusters[parent]; c != nil {
 		return c, nil
 	}
-	a.drop()
-	timeout := a.o.Timeout * 9 / 10 // so that they say what was in vain before a question ends
+	a.evict()
+	timeout := a.o.Timeout * 9 / 10 // so that the clients report what failed before the look-up times out
 	rpc := a.o.RPC
 	if a.o.ClusterRPC != nil {
 		rpc = a.o.ClusterRPC(rpc, parent)
 	}
 	rpc = hbaseclient.NoteLogins(rpc, a.o.Model, parent)
 	locator, err := locate.New(locate.Options{
-		Model: a.o.Model, Away: a.o.Away, Parent: parent, TTL: a.o.TTL, MaxRegions: mostRegions, Timeout: timeout,
+		Model: a.o.Model, Away: a.o.Away, Parent: parent, TTL: a.o.TTL, MaxRegions: maxRegions, Timeout: timeout,
 		RPC: rpc, Log: a.o.Log,
 	})
 	if err != nil {
@@ -179,44 +183,48 @@ func (a *Pool) cluster(parent string) (*cluster, error) {
 	return c, nil
 }
 
-// drop closes clusters that are no more, or any if there are too many.
-func (a *Pool) drop() {
+// evict closes the clusters that no longer exist, and arbitrary ones while the pool is full. The caller holds a.mu.
+func (a *Pool) evict() {
 	for parent, c := range a.clusters {
-		if _, err := a.quorum.Cluster(parent); err != nil || len(a.clusters) >= mostClusters {
+		if _, err := a.quorum.Cluster(parent); err != nil || len(a.clusters) >= maxClusters {
 			delete(a.clusters, parent)
 			c.close()
 		}
 	}
 }
 
-// ask asks a question about a cluster, if it is one of not too many.
-func ask[A any](ctx context.Context, a *Pool, parent string, question func(context.Context, *cluster) (A, error)) (answer A, err error) {
+// query runs a look-up in a cluster. It returns ErrBusy if too many are running.
+func query[A any](
+	ctx context.Context, a *Pool, parent string, question func(context.Context, *cluster) (A, error),
+) (answer A, err error) {
 	c, err := a.cluster(parent)
 	if err == nil {
-		err = a.refusal(parent)
+		err = a.checkAccess(parent)
 	}
 	if err != nil {
 		return answer, err
 	}
 	select {
-	case a.turns <- struct{}{}:
-		defer func() { <-a.turns }()
+	case a.slots <- struct{}{}:
+		defer func() { <-a.slots }()
 	default:
-		return answer, fmt.Errorf("%w: %d", ErrBusy, cap(a.turns))
+		return answer, fmt.Errorf("%w: %d", ErrBusy, cap(a.slots))
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.o.Timeout)
 	defer cancel()
 	found, err := question(ctx, c)
-	if refused := a.refusal(parent); refused != nil { // the question may have caused the first login
+	if refused := a.checkAccess(parent); refused != nil { // the look-up may have caused the first login
 		return answer, refused
 	}
 	return found, err
 }
 
-// Locate finds the region of a row, from what is known where that is not older than
-// TTL, unless fresh.
-func (a *Pool) Locate(ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool) (apitypes.Place, error) {
-	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (apitypes.Place, error) {
+// Locate finds the region of a row. Unless fresh is set, it may use a cached location that is no older than
+// Options.TTL.
+func (a *Pool) Locate(
+	ctx context.Context, parent string, table payload.TableName, row []byte, fresh bool,
+) (apitypes.Place, error) {
+	return query(ctx, a, parent, func(ctx context.Context, c *cluster) (apitypes.Place, error) {
 		find := c.locator.Locate
 		if fresh {
 			find = c.locator.Fresh
@@ -232,10 +240,12 @@ func (a *Pool) Locate(ctx context.Context, parent string, table payload.TableNam
 	})
 }
 
-// Regions finds regions of a table that start at from or behind it, so many at most;
-// next is where the next ones begin, nil where there are none.
-func (a *Pool) Regions(ctx context.Context, parent string, table payload.TableName, from []byte, most int) (places []apitypes.Place, next []byte, err error) {
-	places, err = ask(ctx, a, parent, func(ctx context.Context, c *cluster) ([]apitypes.Place, error) {
+// Regions returns the regions of a table that start at or after from, at most the given number. next is the start of
+// the following page, or nil if there is none.
+func (a *Pool) Regions(
+	ctx context.Context, parent string, table payload.TableName, from []byte, most int,
+) (places []apitypes.Place, next []byte, err error) {
+	places, err = query(ctx, a, parent, func(ctx context.Context, c *cluster) ([]apitypes.Place, error) {
 		part, more, err := c.locator.Part(ctx, table, from, most)
 		if err != nil {
 			return nil, err
@@ -253,15 +263,19 @@ func (a *Pool) Regions(ctx context.Context, parent string, table payload.TableNa
 
 // Table describes a table.
 func (a *Pool) Table(ctx context.Context, parent string, table payload.TableName) (*catalog.Table, error) {
-	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Table, error) { return c.catalog.Table(ctx, table) })
+	return query(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Table, error) {
+		return c.catalog.Table(ctx, table)
+	})
 }
 
 // Tables describes tables.
 func (a *Pool) Tables(ctx context.Context, parent string, want catalog.Some) (*catalog.Page, error) {
-	return ask(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Page, error) { return c.catalog.Tables(ctx, want) })
+	return query(ctx, a, parent, func(ctx context.Context, c *cluster) (*catalog.Page, error) {
+		return c.catalog.Tables(ctx, want)
+	})
 }
 
-// places adds what is known of their servers to some locations.
+// places adds what is known about each region's server to the locations.
 func (a *Pool) places(ctx context.Context, parent string, found ...locate.Location) []apitypes.Place {
 	live := map[payload.ServerName]string{} // how calls to each fail
 	for _, at := range found {
@@ -274,7 +288,7 @@ func (a *Pool) places(ctx context.Context, parent string, found ...locate.Locati
 	}
 	if probes, _ := a.quorum.Probes(parent); probes != nil {
 		for _, f := range probes.Failures {
-			live[f.Server] = unanswered(f)
+			live[f.Server] = describeFailure(f)
 		}
 	}
 	places := make([]apitypes.Place, len(found))
@@ -289,8 +303,8 @@ func (a *Pool) places(ctx context.Context, parent string, found ...locate.Locati
 	return places
 }
 
-// unanswered returns a failure as a clause, or nothing if it says nothing about the server.
-func unanswered(f hbasemodel.ProbeFailure) string {
+// describeFailure returns a failed probe as a clause, or "" if the failure implies nothing about the server.
+func describeFailure(f hbasemodel.ProbeFailure) string {
 	switch f.Kind {
 	case hbasemodel.FailureSilent:
 		return "it " + f.Detail
@@ -312,12 +326,14 @@ func (a *Pool) place(parent string, at locate.Location) apitypes.Place {
 		return p
 	}
 	departures, err := a.quorum.Departures(parent)
-	if err != nil { // the cluster went this moment
+	if err != nil { // the cluster has just been removed
 		return p
 	}
 	for _, d := range departures.Rows { // the latest first
 		if d.Role == hbasemodel.RoleRegionServer && d.Server == at.Server {
-			p.Left = &apitypes.Left{At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Exit: d.Exit, Explanation: d.Explanation}
+			p.Left = &apitypes.Left{
+				At: d.Left, Cause: d.Cause, Crashed: d.Crashed, Exit: d.Exit, Explanation: d.Explanation,
+			}
 			break
 		}
 	}

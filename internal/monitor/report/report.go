@@ -12,11 +12,15 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
+// This file lays out an incident as a page: sections of entries, remarks below them, and a bar that shows the verdict
+// over time.
+
 // Report is an incident as a page shows it.
 type Report struct {
 	*apitypes.Incident
 	Sections []Section
-	// Hidden counts the events for which the sections have no room. Events counts all, unless each has its own line.
+	// Hidden counts the events that did not fit into the sections, and Events counts all events. Both are 0 if each
+	// event has its own entry.
 	Hidden, Events int
 	Remarks        []Remark
 	zone           *time.Location
@@ -28,7 +32,7 @@ type Section struct {
 	Paragraphs []string
 	// Level is set if the paragraphs state the verdict. See Word.
 	Level string
-	// Outages means that the Items are those of the incident's Outages.
+	// Outages means that the Items are the incident's outages.
 	Outages bool
 	Items   []apitypes.Outage
 }
@@ -36,7 +40,7 @@ type Section struct {
 // Remark is a list below the entries.
 type Remark struct {
 	Title string
-	// Before is set if the first of the Lines says that nothing is known before that time.
+	// Before is set if the first line states that nothing is known before that time.
 	Before time.Time
 	Lines  []string
 }
@@ -75,7 +79,7 @@ func New(i *apitypes.Incident, zone *time.Location, all bool) *Report {
 	return r
 }
 
-// leadingSections returns what is wrong at the end, and the outages.
+// leadingSections returns the section on what is wrong at the end of the period, and the section on outages.
 func leadingSections(i *apitypes.Incident) []Section {
 	outages := Section{Title: "Outages", Outages: true}
 	for _, o := range i.Outages {
@@ -94,7 +98,8 @@ func leadingSections(i *apitypes.Incident) []Section {
 	return []Section{endSection(i), outages}
 }
 
-// endSection returns the verdict at the end, and the open problems without the words of its headline.
+// endSection returns the verdict at the end of the period, and the open findings. It avoids repeating the verdict's
+// headline.
 func endSection(i *apitypes.Incident) Section {
 	word, level := Word(i.Verdict, nil)
 	end, headline := Section{Title: "At the end", Level: level, Items: items(i.Open)}, i.Verdict.Headline
@@ -117,7 +122,7 @@ func items(entries []apitypes.Entry) (all []apitypes.Outage) {
 	return all
 }
 
-// Title says what the page is about.
+// Title names the cluster and the period.
 func (r *Report) Title() string {
 	const form = "2006-01-02 15:04:05 MST"
 	return fmt.Sprintf("%s from %s to %s", r.Cluster, r.From.In(r.zone).Format(form), r.To.In(r.zone).Format(form))
@@ -148,7 +153,7 @@ var Marks = []Mark{
 	{monitor.Critical, "#", "critical", "critical"},
 }
 
-// BarFrom returns the start of the bar, which is that of the first known verdict. It is To if there is none.
+// BarFrom returns the start of the bar, which is the start of the first known verdict. It returns To if there is none.
 func (r *Report) BarFrom() time.Time {
 	for _, p := range r.Verdicts {
 		if p.State != string(monitor.Unchecked) {
@@ -178,7 +183,7 @@ func (r *Report) Bar() (bar []Mark) {
 	return bar
 }
 
-// Legend says where the bar starts, and explains its characters.
+// Legend states where the bar starts, and explains its characters.
 func (r *Report) Legend() string {
 	parts := []string{"from " + r.Clock(r.BarFrom())}
 	for _, m := range Marks {

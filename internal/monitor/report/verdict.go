@@ -9,13 +9,15 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// Problem is a finding with those that it explains.
+// This file prepares the current verdict for a screen: its name, its findings grouped by cause, and the region counts.
+
+// Problem is a finding together with the findings that it has caused.
 type Problem struct {
 	doctor.Anomaly
 	Consequences []doctor.Anomaly
 }
 
-// Problems folds findings under their causes, and keeps their order.
+// Problems groups findings under their causes, and keeps their order.
 func Problems(findings []doctor.Anomaly) (all []Problem) {
 	for _, a := range findings { // a cause comes before its consequences
 		explains := func(p Problem) bool {
@@ -30,12 +32,12 @@ func Problems(findings []doctor.Anomaly) (all []Problem) {
 	return all
 }
 
-// Tally counts findings without their consequences.
+// Tally counts the findings by severity, and leaves out those that have a cause.
 func Tally(findings []doctor.Anomaly) doctor.Tally {
 	return doctor.Count(slices.DeleteFunc(slices.Clone(findings), func(a doctor.Anomaly) bool { return a.Cause != "" }))
 }
 
-// Message returns a finding's message, and says if that is out of date.
+// Message returns a finding's message, with a note if the finding is stale.
 func Message(a doctor.Anomaly) string {
 	if a.Stale {
 		return a.Message + " This was last seen, and cannot be checked now."

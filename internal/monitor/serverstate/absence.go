@@ -13,6 +13,10 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
+// This file decides which departed servers are still expected back. A server is down until it returns or another one
+// replaces it. It is absent if it is down, has left since HBase's last start, and has not been cleared at the master.
+// It is missing if it is absent, was not drained, and has left recently.
+
 // A server is missed for this long after a failure, and after a normal stop.
 const maxFailedAge, maxStoppedAge = 24 * time.Hour, time.Hour
 
@@ -72,7 +76,7 @@ func Restored(l *hbasemodel.Leaver) bool {
 	return l.Cause == hbasemodel.CauseShimDied && l.EndedBy != ""
 }
 
-// EndOf returns how a master left at the end of its term.
+// EndOf returns the departure with which a master's term ended.
 func EndOf(t *hbasemodel.Term) *hbasemodel.Leaver {
 	return &hbasemodel.Leaver{
 		Role: hbasemodel.RoleMaster, Server: t.Server, Explanation: t.Explanation,
@@ -80,7 +84,7 @@ func EndOf(t *hbasemodel.Term) *hbasemodel.Leaver {
 	}
 }
 
-// LeaverOf returns how a server left, from the event of its departure.
+// LeaverOf reconstructs a departed server from the event of its departure.
 func LeaverOf(e hbasemodel.Event) *hbasemodel.Leaver {
 	l := &hbasemodel.Leaver{Role: hbasemodel.RoleRegionServer}
 	l.Cause, l.Crashed, l.Exit = e.Cause, e.Crashed, e.Exit
@@ -93,43 +97,45 @@ func LeaverOf(e hbasemodel.Event) *hbasemodel.Leaver {
 	return l
 }
 
-// particulars matches the words that differ between servers that abort for one reason, such as names of regions.
-var particulars = regexp.MustCompile(`\S*\d\S*`)
+// variableWords matches the words that differ between servers that abort for one reason, such as names of regions.
+var variableWords = regexp.MustCompile(`\S*\d\S*`)
 
 // Fate returns a key that is equal for servers of one role that left for the same reason.
 func Fate(l *hbasemodel.Leaver) string {
 	reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
 	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), Restored(l),
-		particulars.ReplaceAllString(reason, ""))
+		variableWords.ReplaceAllString(reason, ""))
 }
 
-// place is where a server runs, whichever process that is. Without a port it is a host, and without a host the cluster.
-type place struct {
+// location is where a server runs, regardless of the process. Without a port it stands for a host, and without a host
+// for the whole cluster.
+type location struct {
 	host   string
 	port   int
 	master bool
 }
 
-func placeOf(s payload.ServerName, role hbasemodel.Role) place {
-	return place{strings.ToLower(s.Host), int(s.Port), role != hbasemodel.RoleRegionServer}
+func locationOf(s payload.ServerName, role hbasemodel.Role) location {
+	return location{strings.ToLower(s.Host), int(s.Port), role != hbasemodel.RoleRegionServer}
 }
 
-// move is a departure that frees a place, or else an arrival at a free place.
+// move is a departure that frees a location or, if left is nil, an arrival at a free location.
 type move struct {
 	when time.Time
-	at   place
+	at   location
 	left *hbasemodel.Leaver
 }
 
 // Down returns the last departure of each server that is neither back nor replaced.
 //
-// A server that starts succeeds the last one that left its address, or else its host. Unless that one was still missed
-// when another server left, it replaces the other one, too. A master replaces only one on its own host.
+// A server that starts is the successor of the last one that left its address, or else its host. It also replaces one
+// other server that is down, unless its predecessor was still expected back when that one left. A master replaces only
+// a master on its own host.
 func Down(s *hbasemodel.Snapshot) map[*hbasemodel.Leaver]bool {
 	if len(s.Departures.Rows) == 0 {
 		return nil
 	}
-	a := absences{down: map[*hbasemodel.Leaver]bool{}, in: map[place][]*hbasemodel.Leaver{}}
+	a := downTracker{down: map[*hbasemodel.Leaver]bool{}, in: map[location][]*hbasemodel.Leaver{}}
 	for _, m := range moves(s) {
 		if m.left != nil {
 			a.leave(m.at, m.left)
@@ -140,21 +146,21 @@ func Down(s *hbasemodel.Snapshot) map[*hbasemodel.Leaver]bool {
 	return a.down
 }
 
-// absences follows which servers are down, through moves in chronological order.
-type absences struct {
+// downTracker tracks which servers are down. It must be given the moves in chronological order.
+type downTracker struct {
 	down map[*hbasemodel.Leaver]bool
-	in   map[place][]*hbasemodel.Leaver // by address, by host, and all region servers; the latest last
+	in   map[location][]*hbasemodel.Leaver // by address, by host, and all region servers; the latest last
 }
 
-func (a absences) leave(at place, l *hbasemodel.Leaver) {
+func (a downTracker) leave(at location, l *hbasemodel.Leaver) {
 	a.down[l] = true
-	for _, area := range []place{at, {host: at.host, master: at.master}, {master: at.master}} {
+	for _, area := range []location{at, {host: at.host, master: at.master}, {master: at.master}} {
 		a.in[area] = append(a.in[area], l)
 	}
 }
 
-func (a absences) arrive(at place) {
-	host := place{host: at.host, master: at.master}
+func (a downTracker) arrive(at location) {
+	host := location{host: at.host, master: at.master}
 	var spareSince time.Time
 	if before := cmp.Or(a.latest(at), a.latest(host)); before != nil {
 		delete(a.down, before)
@@ -162,7 +168,7 @@ func (a absences) arrive(at place) {
 	}
 	other := a.latest(host)
 	if !at.master && (other == nil || other.Left.Before(spareSince)) {
-		other = a.latest(place{})
+		other = a.latest(location{})
 	}
 	if other != nil && !other.Left.Before(spareSince) {
 		delete(a.down, other)
@@ -170,7 +176,7 @@ func (a absences) arrive(at place) {
 }
 
 // latest returns the server that left an area last and is still down, or nil.
-func (a absences) latest(area place) *hbasemodel.Leaver {
+func (a downTracker) latest(area location) *hbasemodel.Leaver {
 	for all := a.in[area]; len(all) > 0; all = a.in[area] {
 		if last := all[len(all)-1]; a.down[last] {
 			return last
@@ -182,23 +188,23 @@ func (a absences) latest(area place) *hbasemodel.Leaver {
 
 // moves returns the moves in chronological order. At the same time, arrivals come first.
 func moves(s *hbasemodel.Snapshot) (all []move) {
-	arrived := map[place]time.Time{} // when the earliest process so far started there
+	arrived := map[location]time.Time{} // when the earliest process so far started there
 	for _, r := range s.RegionServers.Rows {
-		arrived[placeOf(r.Server, hbasemodel.RoleRegionServer)] = r.Since
+		arrived[locationOf(r.Server, hbasemodel.RoleRegionServer)] = r.Since
 	}
 	for _, m := range masters(s) {
-		arrived[placeOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
+		arrived[locationOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
 	}
 	var departures []move
 	for _, l := range s.Departures.Rows { // the latest first
 		if l.Server.Host == "" || l.Session == 0 && l.Cause == hbasemodel.CauseDeleted { // not a server's znode
 			continue
 		}
-		at := placeOf(l.Server, l.Role)
+		at := locationOf(l.Server, l.Role)
 		switch next, back := arrived[at]; {
 		case !back:
 			departures = append(departures, move{l.Left, at, l})
-		case next.After(l.Left): // otherwise the place was never free
+		case next.After(l.Left): // otherwise the location was never free
 			departures, all = append(departures, move{l.Left, at, l}), append(all, move{next, at, nil})
 		}
 		// A master may have waited as a backup. Whatever the clocks say, no server arrives after it has left.

@@ -10,15 +10,15 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// after returns the cluster after a story. Its words are a minute apart: +a starts a region server on the host a, -a
+// after returns the cluster after a script. Its steps are a minute apart: +a starts a region server on the host a, -a
 // stops it, and !a makes it crash. A duration lets that time pass.
-func after(story string) (s *hbasemodel.Snapshot, now time.Time) {
+func after(script string) (s *hbasemodel.Snapshot, now time.Time) {
 	s = &hbasemodel.Snapshot{
 		Cluster: &hbasemodel.Cluster{Up: true}, Masters: &hbasemodel.Masters{},
 		RegionServers: &hbasemodel.View[hbasemodel.RegionServer]{}, Departures: &hbasemodel.View[hbasemodel.Leaver]{},
 	}
 	now = time.Unix(1e9, 0)
-	for word := range strings.FieldsSeq(story) {
+	for word := range strings.FieldsSeq(script) {
 		now = now.Add(time.Minute)
 		if pause, err := time.ParseDuration(word); err == nil {
 			now = now.Add(pause)
@@ -42,8 +42,8 @@ func after(story string) (s *hbasemodel.Snapshot, now time.Time) {
 	return s, now
 }
 
-func TestReplacement(t *testing.T) {
-	for _, c := range []struct{ what, story, want string }{
+func TestServersAreMissedUntilBackOrReplaced(t *testing.T) {
+	for _, c := range []struct{ what, script, want string }{
 		{"nobody comes", "+a +b !b", "b"},
 		{"it is back", "+a +b !b +b", ""},
 		{"a new address", "+a +b !b +c", ""},
@@ -61,11 +61,11 @@ func TestReplacement(t *testing.T) {
 		{"the replacement crashes", "+a +b !b +c !c", "c"},
 	} {
 		var got []string
-		for _, l := range Missing(after(c.story)) {
+		for _, l := range Missing(after(c.script)) {
 			got = append(got, l.Server.Host)
 		}
 		if !slices.Equal(got, strings.Fields(c.want)) {
-			t.Errorf("%s: after %q, Missing() = %q; want %q", c.what, c.story, got, c.want)
+			t.Errorf("%s: after %q, Missing() = %q; want %q", c.what, c.script, got, c.want)
 		}
 	}
 }

@@ -9,7 +9,11 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// Placement is what is known of a server. Any field may be empty.
+// This file finds the failure domain that some servers share: a host, a subnet, a part of their names, or a member of
+// the quorum. When several servers fail together, that usually points at the cause. Partition groups all servers by
+// such domains. The functions take time in proportion to the number of servers.
+
+// Placement is what is known about where a server runs. Any field may be empty.
 type Placement struct {
 	// Host is the name or IP address under which it has registered.
 	Host string
@@ -19,45 +23,45 @@ type Placement struct {
 	Member string
 }
 
-// SharedDomain is a trait that sets some servers apart from the others.
+// SharedDomain is a failure domain that sets the affected servers apart from the others.
 type SharedDomain struct {
 	Domain
-	// Affected counts the affected servers that have the trait. Total adds the other servers that have it. Total is 0
-	// if the trait is not known for all of those.
+	// Affected counts the affected servers in the domain, and Total all servers in it. Total is 0 if the domain of some
+	// other server is not known.
 	Affected, Total int
 }
 
-// SharedDomains holds at most one bond of each kind, in the order of the Kind constants.
+// SharedDomains holds at most one domain of each kind, in the order of the DomainKind constants.
 type SharedDomains []SharedDomain
 
 const (
-	// minShare is the share of the affected servers that a bond must include. It is below 1, so that one unrelated
+	// minShare is the share of the affected servers that a domain must include. It is below 1, so that one unrelated
 	// failure does not hide a rack.
 	minShare = 0.9
-	// maxChance is the highest probability with which a bond may be a coincidence.
+	// maxChance is the highest acceptable probability that the servers share a domain by coincidence.
 	maxChance = 0.05
 )
 
 // FindSharedDomains returns what the affected servers have in common and most of the others do not.
-func FindSharedDomains(affected, others []Placement) (bonds SharedDomains) {
+func FindSharedDomains(affected, others []Placement) (domains SharedDomains) {
 	if len(affected) < 2 {
 		return nil
 	}
 	for _, kind := range []DomainKind{HostDomain, SubnetDomain, NameDomain, MemberDomain} {
-		if b, found := bond(kind, affected, others); found {
-			bonds = append(bonds, b)
+		if b, found := narrowestDomain(kind, affected, others); found {
+			domains = append(domains, b)
 		}
-		if kind == NameDomain && bonds.Has(HostDomain) { // a host implies its subnet and its name
-			bonds = bonds[:1]
+		if kind == NameDomain && domains.Has(HostDomain) { // a host implies its subnet and its name
+			domains = domains[:1]
 		}
 	}
-	return bonds
+	return domains
 }
 
-// bond returns the narrowest bond of a kind.
-func bond(kind DomainKind, affected, others []Placement) (best SharedDomain, found bool) {
-	among, _ := tally(kind, affected)
-	beside, known := tally(kind, others)
+// narrowestDomain returns the smallest domain of a kind that the affected servers share.
+func narrowestDomain(kind DomainKind, affected, others []Placement) (best SharedDomain, found bool) {
+	among, _ := countByDomain(kind, affected)
+	beside, known := countByDomain(kind, others)
 	if known == 0 && kind != HostDomain { // there is nothing to compare with
 		return SharedDomain{}, false
 	}
@@ -83,11 +87,11 @@ func (b SharedDomain) narrower(o SharedDomain) bool {
 	return len(b.Value) > len(o.Value) || len(b.Value) == len(o.Value) && b.Value < o.Value
 }
 
-// tally counts the servers by their traits of one kind. known counts the servers for which that kind is known.
-func tally(kind DomainKind, servers []Placement) (counts map[string]int, known int) {
+// countByDomain counts the servers in each domain of one kind. known counts the servers whose domain is known.
+func countByDomain(kind DomainKind, servers []Placement) (counts map[string]int, known int) {
 	counts = map[string]int{}
 	for _, s := range servers {
-		values, ok := s.traits(kind)
+		values, ok := s.domainValues(kind)
 		if ok {
 			known++
 		}
@@ -98,7 +102,7 @@ func tally(kind DomainKind, servers []Placement) (counts map[string]int, known i
 	return counts, known
 }
 
-// Has reports whether there is a bond of that kind.
+// Has reports whether there is a domain of that kind.
 func (b SharedDomains) Has(kind DomainKind) bool {
 	for _, one := range b {
 		if one.Kind == kind {
@@ -108,8 +112,8 @@ func (b SharedDomains) Has(kind DomainKind) bool {
 	return false
 }
 
-// Describe names n affected servers by their bonds, such as "30 of the 50 region servers in 10.20.7.0/24 (hb-r07-*)".
-// noun is a plural. Without bonds the result is "30 region servers".
+// Describe names n affected servers by their domains, such as "30 of the 50 region servers in 10.20.7.0/24 (hb-r07-*)".
+// noun is a plural. Without domains the result is "30 region servers".
 func (b SharedDomains) Describe(n int, noun string) string {
 	if len(b) == 0 {
 		return fmt.Sprintf("%s %s", textfmt.Number(n), noun)
@@ -136,7 +140,7 @@ func (b SharedDomains) Describe(n int, noun string) string {
 	return fmt.Sprintf("%s of the %s %s %s", textfmt.Number(n), textfmt.Number(first.Total), noun, where)
 }
 
-// DomainKind is a way in which servers can be related.
+// DomainKind is a kind of failure domain.
 type DomainKind string
 
 // The kinds.
@@ -149,13 +153,13 @@ const (
 	MemberDomain DomainKind = "member"
 )
 
-// Domain is something that servers can share.
+// Domain is a failure domain, such as one host or one subnet.
 type Domain struct {
 	Kind  DomainKind
 	Value string
 }
 
-// String names the trait.
+// String names the domain.
 func (t Domain) String() string {
 	if t.Kind == MemberDomain {
 		return "hquorum member " + t.Value
@@ -165,11 +169,13 @@ func (t Domain) String() string {
 
 // phrase returns the words that follow "servers" in a sentence, such as "in 10.20.7.0/24".
 func (t Domain) phrase() string {
-	return map[DomainKind]string{HostDomain: "on ", SubnetDomain: "in ", NameDomain: "named ", MemberDomain: "connected to "}[t.Kind] + t.String()
+	return map[DomainKind]string{
+		HostDomain: "on ", SubnetDomain: "in ", NameDomain: "named ", MemberDomain: "connected to ",
+	}[t.Kind] + t.String()
 }
 
-// traits returns the values of a server's traits of a kind, and whether these are known.
-func (s Placement) traits(kind DomainKind) (values []string, known bool) {
+// domainValues returns the domains of a kind to which a server belongs, and whether they are known.
+func (s Placement) domainValues(kind DomainKind) (values []string, known bool) {
 	value := s.Host
 	switch kind {
 	case NameDomain:
@@ -233,7 +239,7 @@ func Partition(servers []Placement) (best []string) {
 	splits := []func(Placement) string{
 		func(s Placement) string { return s.prefix(0) }, func(s Placement) string { return s.prefix(1) },
 		func(s Placement) string { return s.prefix(2) }, func(s Placement) string { return s.prefix(3) },
-		Placement.domain, Placement.subnet, func(s Placement) string { return s.Host },
+		Placement.dnsDomain, Placement.subnet, func(s Placement) string { return s.Host },
 	}
 	least := math.Inf(1)
 	for _, split := range splits {
@@ -266,8 +272,8 @@ func (s Placement) prefix(n int) string {
 	return ""
 }
 
-// domain returns the pattern for the host's domain, or "".
-func (s Placement) domain() string {
+// dnsDomain returns the pattern for the host's DNS domain, or "".
+func (s Placement) dnsDomain() string {
 	for _, p := range patterns(strings.ToLower(s.Host)) {
 		if strings.HasPrefix(p, "*") {
 			return p

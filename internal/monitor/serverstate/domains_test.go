@@ -17,7 +17,7 @@ func fleet(name string) (all []Placement) {
 	return all
 }
 
-func TestShared(t *testing.T) {
+func TestSharedDomainsDescribeTheFailedServers(t *testing.T) {
 	racks := fleet("hb-r%02d-n%02d.dc.example")
 	unaddressed := func(name string) []Placement {
 		all := fleet(name)
@@ -73,9 +73,11 @@ func TestShared(t *testing.T) {
 	}
 }
 
-func TestPartition(t *testing.T) {
+func TestPartitionFindsRacks(t *testing.T) {
 	for want, server := range map[string]func(rack, n int) Placement{
-		"hb-r07-*":     func(r, n int) Placement { return Placement{Host: fmt.Sprintf("hb-r%02d-n%02d.example", r, n)} },
+		"hb-r07-*": func(r, n int) Placement {
+			return Placement{Host: fmt.Sprintf("hb-r%02d-n%02d.example", r, n)}
+		},
 		"*.r7.example": func(r, n int) Placement { return Placement{Host: fmt.Sprintf("n%d.r%d.example", n, r)} },
 		"10.0.7.0/24": func(r, n int) Placement {
 			return Placement{Host: fmt.Sprintf("n%d", r*50+n), Address: fmt.Sprintf("10.0.%d.%d:1", r, n)}

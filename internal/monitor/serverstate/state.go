@@ -1,5 +1,6 @@
-// Package condition combines all that is known about each of HBase's servers: whether a live one serves, and whether
-// one that has left is still missed. The doctor, the verdict and the dashboard share it, so that they agree.
+// Package serverstate combines all that is known about each of HBase's servers: whether a live one is serving, whether
+// a departed one is still expected back, and which failure domain a group of servers shares. The doctor, the verdict
+// and the dashboard all use it, so that they agree.
 //
 // All functions are pure.
 package serverstate
@@ -15,10 +16,10 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// Trouble is why a server that holds its znode does not serve.
+// Trouble is the reason why a server that still holds its znode is not serving.
 type Trouble string
 
-// The troubles. Each one explains those above it, and takes their place.
+// The values of Trouble. If several apply, the later one wins, because it explains the earlier ones.
 const (
 	Hung        Trouble = "writes hang"
 	Silent      Trouble = "does not answer"
@@ -32,7 +33,7 @@ func (t Trouble) Answers() bool { return t == "" || t == Hung }
 
 // Troubles returns the live region servers that do not serve, by their full names. sessions may be nil.
 func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
-	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	troubleOf, all := troubleFinder(s, sessions), map[string]Trouble{}
 	for _, r := range s.RegionServers.Rows {
 		if t := troubleOf(r.Server, r.Session); t != "" {
 			all[r.Name] = t
@@ -43,7 +44,7 @@ func Troubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string
 
 // MasterTroubles is like Troubles, for the active master and the backups.
 func MasterTroubles(s *hbasemodel.Snapshot, sessions []*hbasemodel.Session) map[string]Trouble {
-	troubleOf, all := judge(s, sessions), map[string]Trouble{}
+	troubleOf, all := troubleFinder(s, sessions), map[string]Trouble{}
 	for _, m := range masters(s) {
 		if t := troubleOf(m.Server, m.Session); t != "" {
 			all[m.Server.String()] = t
@@ -62,9 +63,9 @@ func masters(s *hbasemodel.Snapshot) []*hbasemodel.Master {
 
 // Superseded returns the servers that still have a znode, although a later process has registered at their address.
 func Superseded(s *hbasemodel.Snapshot) map[payload.ServerName]bool {
-	latest, all := make(map[place]payload.ServerName, len(s.RegionServers.Rows)), map[payload.ServerName]bool{}
+	latest, all := make(map[location]payload.ServerName, len(s.RegionServers.Rows)), map[payload.ServerName]bool{}
 	add := func(server payload.ServerName, role hbasemodel.Role) {
-		at := placeOf(server, role)
+		at := locationOf(server, role)
 		switch other, taken := latest[at]; {
 		case server.Host == "", other == server:
 		case !taken:
@@ -84,29 +85,29 @@ func Superseded(s *hbasemodel.Snapshot) map[payload.ServerName]bool {
 	return all
 }
 
-// judge returns a function that gives the trouble of a live server, or "".
-func judge(
+// troubleFinder returns a function that returns the Trouble of a live server, or "".
+func troubleFinder(
 	s *hbasemodel.Snapshot, sessions []*hbasemodel.Session,
 ) func(payload.ServerName, hbasemodel.SessionID) Trouble {
-	called, heard := map[payload.ServerName]Trouble{}, map[hbasemodel.SessionID]Trouble{}
+	byProbe, bySession := map[payload.ServerName]Trouble{}, map[hbasemodel.SessionID]Trouble{}
 	if p := s.Probes; p != nil {
 		for _, h := range p.Hung {
-			called[h.Server] = Hung
+			byProbe[h.Server] = Hung
 		}
 		for _, f := range p.Failures {
 			if f.Kind != hbasemodel.FailureSkipped {
-				called[f.Server] = Silent
+				byProbe[f.Server] = Silent
 			}
 		}
 	}
 	for _, session := range sessions {
 		switch {
 		case !session.MachineLost.IsZero():
-			heard[session.ID] = Unreachable
+			bySession[session.ID] = Unreachable
 		case SeemsDead(s, session):
-			heard[session.ID] = Dead
+			bySession[session.ID] = Dead
 		case session.Paused:
-			heard[session.ID] = Paused
+			bySession[session.ID] = Paused
 		}
 	}
 	superseded := Superseded(s)
@@ -114,7 +115,7 @@ func judge(
 		if superseded[server] { // its successor answers at its port
 			return Dead
 		}
-		return cmp.Or(heard[session], called[server])
+		return cmp.Or(bySession[session], byProbe[server])
 	}
 }
 
@@ -141,8 +142,8 @@ func SeemsDead(s *hbasemodel.Snapshot, session *hbasemodel.Session) bool {
 	return len(session.Unreachable) > 0 || s.Probes != nil && slices.ContainsFunc(s.Probes.Failures, closed)
 }
 
-// Confirmed returns a time since which all live servers have answered, and the regions were counted. It returns zero
-// if a server has joined since then.
+// Confirmed returns a time after which all live servers have answered and the regions have been counted. It returns the
+// zero time if a server has joined since then.
 func Confirmed(s *hbasemodel.Snapshot) time.Time {
 	if s.Probes == nil || s.Probes.Census == nil {
 		return time.Time{}
@@ -170,14 +171,15 @@ func Serves(m *hbasemodel.MetaLocation) bool {
 	return (m.ServerLives || m.ServerUnknown) && m.State == payload.RegionOpen
 }
 
-// Casual reports whether a refusal may be that of a port scanner: the client has shown neither credentials nor a
-// session, and has not kept trying.
+// Casual reports whether a refused login may have come from a port scanner: the client has presented neither
+// credentials nor a session, and has not kept trying.
 func Casual(r hbasemodel.RefusedLogin) bool {
 	const minAttempts, minTime = 10, 30 * time.Second
 	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
 }
 
-// Unread says which znodes of a cluster could not be read, and which login would help. It returns "" if all were read.
+// Unread describes which znodes of a cluster could not be read, and which login would help. It returns "" if all were
+// read.
 func Unread(c *hbasemodel.Cluster) string {
 	switch {
 	case len(c.Hidden) == 0 && c.Withheld:
@@ -191,7 +193,8 @@ func Unread(c *hbasemodel.Cluster) string {
 		names += " and more"
 	}
 	if c.Withheld {
-		return "Protected in " + c.Parent + ", and " + textfmt.HiddenFromVisitors + ": " + names + "; " + textfmt.VisitorAdvice()
+		return "Protected in " + c.Parent + ", and " + textfmt.HiddenFromVisitors + ": " + names + "; " +
+			textfmt.VisitorAdvice()
 	}
 	return "ACLs hide " + names + " in " + c.Parent + "; " + textfmt.LoginAdvice()
 }
@@ -201,7 +204,7 @@ func Elected(e hbasemodel.Event) bool {
 	return e.Kind == hbasemodel.BackupLeft && e.Cause == hbasemodel.CauseWithdrawn
 }
 
-// Replaces reports whether an event's Old is the server that was there before.
+// Replaces reports whether, in events of this kind, Old names the previous server.
 func Replaces(kind hbasemodel.EventKind) bool {
 	return kind == hbasemodel.MasterElected || kind == hbasemodel.RegionServerRestarted || kind == hbasemodel.MetaMoved
 }
