@@ -11,18 +11,22 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// callTimeout is how long the server waits for the Detector in the methods of this file.
+// This file holds the methods that the server calls while it serves clients. Most go through callGuarded, so that a bug
+// in the Detector cannot stop the server. It also records which connection limit may have kept a process from
+// reconnecting.
+
+// callTimeout is how long the server waits for the Detector in callGuarded.
 const callTimeout = time.Second
 
-// consult returns the result of f, or the zero value if the Detector panics or hangs.
-func consult[T any](d *Detector, f func() T) T {
+// callGuarded returns the result of f, or the zero value if the Detector panics or hangs.
+func callGuarded[T any](d *Detector, f func() T) T {
 	result, _ := supervisor.Call(d.o.Part, callTimeout, f)
 	return result
 }
 
-// inform is consult without a result.
-func (d *Detector) inform(f func()) {
-	consult(d, func() any {
+// runGuarded is callGuarded without a result.
+func (d *Detector) runGuarded(f func()) {
+	callGuarded(d, func() any {
 		f()
 		return nil
 	})
@@ -31,46 +35,46 @@ func (d *Detector) inform(f func()) {
 // Disconnected records that the client of a session ended its connection, and not in response to a packet. orderly is
 // true if the connection was closed cleanly, and false if it was reset.
 func (d *Detector) Disconnected(id znode.SessionID, orderly bool) {
-	d.inform(func() { d.disconnected(id, orderly) })
+	d.runGuarded(func() { d.disconnected(id, orderly) })
 }
 
 // Returned records that a client tried and failed to resume a session with this password. If the session was ended
 // because of a crash, that verdict was a Mistake.
 func (d *Detector) Returned(id znode.SessionID, password []byte) {
 	password = slices.Clone(password)
-	d.inform(func() { d.returned(id, password) })
+	d.runGuarded(func() { d.returned(id, password) })
 }
 
 // Expects reports whether a known process connects from this address.
 func (d *Detector) Expects(from netip.Addr) bool {
-	return consult(d, func() bool { return d.expects(from) })
+	return callGuarded(d, func() bool { return d.expects(from) })
 }
 
 // IsServerSession reports whether a session belongs to a known process and has this password.
 func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
 	password = slices.Clone(password)
-	return consult(d, func() bool { return d.isServerSession(id, password) })
+	return callGuarded(d, func() bool { return d.isServerSession(id, password) })
 }
 
 // TurnedAway records that the limit named by option rejected a connection, which may have come from a known process.
 func (d *Detector) TurnedAway(from netip.Addr, option string) {
-	d.inform(func() { d.turnedAway(from, option) })
+	d.runGuarded(func() { d.turnedAway(from, option) })
 }
 
 // Unseen returns, by session, the processes whose crash this server could not detect.
-func (d *Detector) Unseen() map[znode.SessionID]Unseen { return consult(d, d.unseen) }
+func (d *Detector) Unseen() map[znode.SessionID]Unseen { return callGuarded(d, d.unseen) }
 
 // Silent returns, by session, when each overdue process was last heard from.
-func (d *Detector) Silent() map[znode.SessionID]time.Time { return consult(d, d.silent) }
+func (d *Detector) Silent() map[znode.SessionID]time.Time { return callGuarded(d, d.silent) }
 
 // Machines returns, by session, the Machine of each current process for which it is not zero.
-func (d *Detector) Machines() map[znode.SessionID]Machine { return consult(d, d.machines) }
+func (d *Detector) Machines() map[znode.SessionID]Machine { return callGuarded(d, d.machines) }
 
-// limits holds notes that are named after their sessions.
-const limits notes.Topic[limit] = "limit"
+// limitRejections holds notes that are named after their sessions.
+const limitRejections notes.Topic[limitRejection] = "limit"
 
-// limit records that a connection limit rejected a connection from the machine of a disconnected process.
-type limit struct {
+// limitRejection records that a connection limit rejected a connection from the machine of a disconnected process.
+type limitRejection struct {
 	Option string    `json:"option"`
 	At     time.Time `json:"at"`
 }
@@ -94,8 +98,8 @@ func (d *Detector) turnedAway(from netip.Addr, option string) {
 	defer d.mu.Unlock()
 	for _, p := range d.byHost[from] {
 		if p.offline {
-			note := limits.Put(p.id.Hex(), limit{option, time.Now()})
-			d.unposted[note.Key] = note
+			note := limitRejections.Put(p.id.Hex(), limitRejection{option, time.Now()})
+			d.queuedNotes[note.Key] = note
 		}
 	}
 }
@@ -103,7 +107,7 @@ func (d *Detector) turnedAway(from netip.Addr, option string) {
 // Limit returns the option whose limit may have kept the session's client from connecting after since, or "" if there
 // is none.
 func (d *Detector) Limit(id znode.SessionID, since time.Time) string {
-	if l, noted := limits.Get(d.o.Board, id.Hex()); noted && l.At.After(since) {
+	if l, noted := limitRejections.Get(d.o.Board, id.Hex()); noted && l.At.After(since) {
 		return l.Option
 	}
 	return ""

@@ -19,19 +19,23 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file tracks the set of processes. Every updateInterval, and after each disconnect, update derives that set from
+// the registrations in the replica. It starts the goroutines that watch the port of a new process, and an evaluation
+// for each process that may have crashed.
+
 // Options configures a Detector.
 type Options struct {
 	// Part supervises the Detector.
 	Part     *supervisor.Part
 	Replica  *replica.Replica
 	Sessions *session.Manager
-	// Board shows the notes that are written to Store.
+	// Board caches the notes that the servers write to Store.
 	Board *notes.Board
 	Store store.Store
 	// Server is this server's id among those that share the store.
 	Server string
-	// Port returns the host:port on which the owner of a noted ephemeral znode listens, or "" if that is unknown. If
-	// Port is nil, the Detector tracks no processes.
+	// Port returns the host:port on which the owner of a tracked ephemeral znode (commit.Options.Noted) listens, or ""
+	// if that is unknown. If Port is nil, the Detector tracks no processes.
 	Port func(path znode.Path, data []byte) string
 	// Off disables detection: the Detector connects to no port, and ends no session on its own.
 	Off bool
@@ -41,19 +45,19 @@ type Options struct {
 	Networks []netip.Prefix
 	// LastReport, if set, returns when the owner of a znode last reported to its master, by any clock, and how often it
 	// reports, or 0. find returns the name and the address of the port of another znode's owner, or empty strings.
-	LastReport func(ctx context.Context, of znode.Path, find finder) (time.Time, time.Duration, error)
+	LastReport func(ctx context.Context, of znode.Path, find portFinder) (time.Time, time.Duration, error)
 	// UnreachableTimeout, if set, returns for how long the machine of a znode's owner may answer no server before the
 	// session ends. 0 leaves the session to its own timeout.
 	UnreachableTimeout func(znode.Path) time.Duration
 	// Corrected is called when a verdict turns out to be a Mistake.
 	Corrected func()
 	Log       zerolog.Logger
-	// Dial opens a connection that sends nothing on its own, not even keep-alives. The default dials TCP. Any
-	// other kind of connection can be a pulse only if it has a method SinceLastPacket() time.Duration.
+	// Dial opens a connection that sends nothing on its own, not even keep-alives. The default dials TCP. Any other
+	// kind of connection can serve as a keepalive connection only if it has a method SinceLastPacket() time.Duration.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-type finder = func(znode.Path) (name, address string)
+type portFinder = func(znode.Path) (name, address string)
 
 // updateInterval is the time between two updates of the set of processes.
 const updateInterval = 500 * time.Millisecond
@@ -63,47 +67,48 @@ type Detector struct {
 	o    Options
 	wake chan struct{} // capacity 1; requests an update
 
-	surveying sync.Mutex    // guards hearing and all contacts; taken before mu
-	hearing   bool          // the masters are being asked
-	heard     chan struct{} // capacity 1; signals that they have answered
+	reachMu         sync.Mutex    // guards askingMasters and each process's reachability; taken before mu
+	askingMasters   bool          // fetchLastReports is running
+	mastersAnswered chan struct{} // capacity 1; signals that fetchLastReports has finished
 
-	mu          sync.Mutex
-	processes   map[znode.SessionID]*process
-	byHost      map[netip.Addr][]*process      // by the IP address from which they connect
+	mu          sync.Mutex                     // guards the remaining fields
+	processes   map[znode.SessionID]*process   // only update adds entries
+	byHost      map[netip.Addr][]*process      // the same processes, by the IP address from which they connect
 	disconnects map[znode.SessionID]disconnect // disconnects since the last update
-	unposted    map[store.Key]store.Op         // notes that are not yet written
+	queuedNotes map[store.Key]store.Op         // notes that are not yet written
 }
 
 // process is a program that owns a session and listens on a port.
 type process struct {
-	id      znode.SessionID
-	names   []string // each host:port that its znodes name
-	cluster znode.Path
-	stop    context.CancelFunc
-	broken  chan struct{} // capacity 1; signals that its line has broken
-	contact *contact
+	// These fields do not change after Detector.add.
+	id            znode.SessionID
+	names         []string // each host:port that its znodes name, sorted
+	cluster       znode.Path
+	stop          context.CancelFunc
+	idleConnBroke chan struct{} // capacity 1; signals that its idle connection has broken
+	reach         *reachability
 
 	// Detector.mu guards the remaining fields.
-	paths      []znode.Path // its znodes, sorted
-	ports      []port       // in the order of names; nil until all have accepted a connection
-	guessed    bool         // a port is at the client's address, to which its name does not resolve
-	shared     bool         // guessed, and another process has had the same port
-	proxySeen  time.Time    // when a proxy last answered for its machine; zero if there is none
-	unused     reply        // what its machine last did at unusedPort
-	looked     time.Time    // when that was
-	failure    portFailure
-	line       lineState
-	closure    closure
-	lastAlive  time.Time  // when its line last ended, or when its keeper heard from it after that
-	client     string     // the host:port from which it connects
-	absent     time.Time  // when it lost its connection; zero if it has one, or another server keeps it
-	disconnect disconnect // how that connection ended
-	offline    bool       // it has no connection to any server
-	judging    bool
-	pulse      pulse
+	paths           []znode.Path    // its znodes, sorted; never empty
+	ports           []port          // in the order of names; nil until all have accepted a connection, and then fixed
+	portGuessed     bool            // a port is at the client's address, to which its name does not resolve
+	portShared      bool            // portGuessed is set, and another process has had the same port; never reset
+	proxySeenAt     time.Time       // when a proxy last answered for its machine; zero if there is none
+	unusedPortReply unusedPortReply // how its machine last responded at unusedPort
+	proxyCheckedAt  time.Time       // when unusedPort was last probed
+	failure         portFailure
+	idleConn        idleConnState
+	closedPeriod    closedPeriod
+	lastAliveAt     time.Time  // when its idle connection last ended or, if later, the session's server heard from it
+	client          string     // the host:port from which it connects
+	absentSince     time.Time  // when it lost its connection; zero if it has one, or another server has the session
+	disconnect      disconnect // how that connection ended
+	offline         bool       // it has no connection to any server
+	evaluating      bool       // Detector.evaluate is running for it
+	keepalive       keepaliveConn
 
-	machine     Machine         // its note
-	machineRead <-chan struct{} // what Board.Changed returned before the note was read
+	machine        Machine         // a cache of its note in the topic machines
+	machineVersion <-chan struct{} // what Board.Changed returned before that note was read
 }
 
 // disconnect records that a client ended its connection unprompted. The zero value means that it is unknown which side
@@ -116,7 +121,7 @@ type disconnect struct {
 // New returns a Detector. The caller must call Run.
 func New(o Options) *Detector {
 	if o.Dial == nil {
-		o.Dial = dialSilently
+		o.Dial = dialWithoutKeepalive
 	}
 	if o.Cluster == nil {
 		o.Cluster = znode.Path.Parent
@@ -125,8 +130,9 @@ func New(o Options) *Detector {
 		o.UnreachableTimeout = func(znode.Path) time.Duration { return 0 }
 	}
 	return &Detector{
-		o: o, wake: make(chan struct{}, 1), heard: make(chan struct{}, 1), processes: map[znode.SessionID]*process{},
-		disconnects: map[znode.SessionID]disconnect{}, unposted: map[store.Key]store.Op{},
+		o: o, wake: make(chan struct{}, 1), mastersAnswered: make(chan struct{}, 1),
+		processes: map[znode.SessionID]*process{}, disconnects: map[znode.SessionID]disconnect{},
+		queuedNotes: map[store.Key]store.Op{},
 	}
 }
 
@@ -158,18 +164,18 @@ func (d *Detector) Run(ctx context.Context) {
 // failed reports whether the Detector has a bug, so that it must not end a session.
 func (d *Detector) failed() bool { return d.o.Part.State().Failed }
 
-// forget drops the evidence that was collected before a panic.
-func (d *Detector) forget() {
-	d.surveying.Lock()
-	defer d.surveying.Unlock()
+// reset drops the evidence that was collected before a panic.
+func (d *Detector) reset() {
+	d.reachMu.Lock()
+	defer d.reachMu.Unlock()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.hearing = false
+	d.askingMasters = false
 	clear(d.processes)
 }
 
 func (d *Detector) monitor(ctx context.Context) {
-	d.forget()
+	d.reset()
 	supervisor.Go(ctx, func() { d.maintainNotes(ctx) })
 	if d.o.Port == nil {
 		return
@@ -190,7 +196,8 @@ func (d *Detector) monitor(ctx context.Context) {
 	}
 }
 
-// update refreshes the set of processes, and starts to judge those that are disconnected or whose line is broken.
+// update refreshes the set of processes, and starts to evaluate those that are disconnected or whose idle connection is
+// broken.
 func (d *Detector) update(ctx context.Context) {
 	defer supervisor.Step(ctx)()
 	d.mu.Lock()
@@ -206,7 +213,7 @@ func (d *Detector) update(ctx context.Context) {
 			delete(d.processes, id)
 		}
 	}
-	d.markShared()
+	d.markSharedPorts()
 	d.byHost = map[netip.Addr][]*process{}
 	for id, found := range now {
 		p := d.processes[id]
@@ -218,55 +225,58 @@ func (d *Detector) update(ctx context.Context) {
 		host := hostOf(found.client)
 		d.byHost[host] = append(d.byHost[host], p)
 		switch e, known := disconnects[id]; {
-		case found.absent.IsZero():
-			again := p.unused == ignored && time.Since(p.looked) >= lineRenewInterval // it may have no line
+		case found.absentSince.IsZero():
+			// The process may have no idle connection, whose renewal would repeat the check.
+			again := p.unusedPortReply == unusedPortIgnored && time.Since(p.proxyCheckedAt) >= idleConnRenewInterval
 			if p.ports != nil && (p.client != found.client || again) {
-				p.looked = time.Now()
-				d.lookForProxy(ctx, p, p.ports[0])
+				p.proxyCheckedAt = time.Now()
+				d.checkForProxy(ctx, p, p.ports[0])
 			}
-			p.absent, p.disconnect, p.client = time.Time{}, disconnect{}, found.client
+			p.absentSince, p.disconnect, p.client = time.Time{}, disconnect{}, found.client
 		case known:
-			p.absent, p.disconnect = e.at, e
-		case p.absent.IsZero():
-			p.absent = found.absent
+			p.absentSince, p.disconnect = e.at, e
+		case p.absentSince.IsZero():
+			p.absentSince = found.absentSince
 		}
-		if suspect := !p.absent.IsZero() || p.line == lineBroken; suspect && p.ports != nil && !p.judging {
-			p.judging = true
-			supervisor.Go(ctx, func() { d.judge(ctx, p) })
+		suspect := !p.absentSince.IsZero() || p.idleConn == idleConnBroken
+		if suspect && p.ports != nil && !p.evaluating {
+			p.evaluating = true
+			supervisor.Go(ctx, func() { d.evaluate(ctx, p) })
 		}
 	}
 }
 
 // add starts to monitor the port of a new process. d.mu must be held.
 func (d *Detector) add(ctx context.Context, p *process) {
-	d.processes[p.id], p.contact = p, &contact{}
+	d.processes[p.id], p.reach = p, &reachability{}
 	ctx, p.stop = context.WithCancel(ctx)
-	if p.broken = make(chan struct{}, 1); d.o.Off {
+	if p.idleConnBroke = make(chan struct{}, 1); d.o.Off {
 		return
 	}
 	supervisor.Go(ctx, func() {
 		if ports := d.discoverPorts(ctx, p); ports != nil {
-			supervisor.Go(ctx, func() { d.holdPulse(ctx, p, ports[0]) })
-			d.holdLine(ctx, p, ports[0])
+			supervisor.Go(ctx, func() { d.maintainKeepalive(ctx, p, ports[0]) })
+			d.maintainIdleConn(ctx, p, ports[0])
 		}
 	})
 }
 
-// office is a noted ephemeral znode.
-type office struct {
+// registration is the ephemeral znode of a master or a region server, with its creator and its session.
+type registration struct {
 	record.Ephemeral
 	data    []byte
 	arrival record.Arrival
 	owner   *record.Session
 }
 
-// listOffices returns the offices of other processes. It decodes nothing, because it holds the replica's lock.
-func (d *Detector) listOffices() (all []office) {
+// listRegistrations returns the registrations of all clients outside this process. It decodes nothing, because it holds
+// the replica's lock.
+func (d *Detector) listRegistrations() (all []registration) {
 	d.o.Replica.View(func(v *replica.View) {
 		for ephemeral, arrival := range v.Arrivals() {
 			node, owner := v.Node(ephemeral.Path), v.Session(ephemeral.Session)
 			if node != nil && owner != nil && !owner.InProcess {
-				all = append(all, office{ephemeral, node.Data, *arrival, owner})
+				all = append(all, registration{ephemeral, node.Data, *arrival, owner})
 			}
 		}
 	})
@@ -276,11 +286,11 @@ func (d *Detector) listOffices() (all []office) {
 // listProcesses returns the processes whose znodes name their ports.
 func (d *Detector) listProcesses() map[znode.SessionID]*process {
 	found := map[znode.SessionID]*process{}
-	if d.o.Replica.Source() != nil { // the tree is a copy, and ZooKeeper keeps the sessions
+	if d.o.Replica.Source() != nil { // the tree is a copy of a ZooKeeper's, which manages the sessions
 		return found
 	}
 	alive := d.o.Replica.Servers()
-	for _, o := range d.listOffices() {
+	for _, o := range d.listRegistrations() {
 		name := d.o.Port(o.Path, o.data)
 		if name == "" {
 			continue
@@ -288,8 +298,8 @@ func (d *Detector) listProcesses() map[znode.SessionID]*process {
 		p := found[o.Session]
 		if p == nil {
 			p = &process{id: o.Session, client: o.arrival.Address}
-			p.absent = d.absentSince(o.Session, o.owner, alive)
-			p.offline = !p.absent.IsZero() || o.arrival.Server == ""
+			p.absentSince = d.absentSince(o.Session, o.owner, alive)
+			p.offline = !p.absentSince.IsZero() || o.arrival.Server == ""
 			found[o.Session] = p
 		}
 		p.paths = append(p.paths, o.Path)
@@ -306,7 +316,7 @@ func (d *Detector) listProcesses() map[znode.SessionID]*process {
 }
 
 // absentSince returns when the client of a session lost its connection. It returns zero if the client is connected to
-// this server, or if another live server keeps the session.
+// this server, or if the session belongs to another live server.
 func (d *Detector) absentSince(id znode.SessionID, s *record.Session, alive map[string]string) time.Time {
 	if info, ours := d.o.Sessions.Info(id); ours {
 		if info.Connected {
@@ -314,7 +324,7 @@ func (d *Detector) absentSince(id znode.SessionID, s *record.Session, alive map[
 		}
 		return time.Now().Add(-info.Heard)
 	}
-	if _, lives := alive[s.Server]; lives && s.Server != d.o.Server {
+	if _, alive := alive[s.Server]; alive && s.Server != d.o.Server {
 		return time.Time{}
 	}
 	return time.Now()

@@ -13,82 +13,89 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// lineState is the state of the line, the idle connection to the port of a process.
-type lineState int
+// This file maintains the idle connection to the port of each process. Nothing is sent on it, so a firewall has no
+// occasion to reset it, and its end is evidence that the process has closed it or died.
+
+// idleConnState is the state of the idle connection to the port of a process.
+type idleConnState int
 
 const (
-	// noLine means that there is no line, which proves nothing.
-	noLine lineState = iota
-	// lineOpen means that the process is alive, or that its machine is unreachable.
-	lineOpen
-	// lineBroken means that the other side ended the line, and that the port has accepted no connection since.
-	lineBroken
+	// idleConnNone means that there is no idle connection, which proves nothing.
+	idleConnNone idleConnState = iota
+	// idleConnOpen means that the process is alive, or that its machine is unreachable.
+	idleConnOpen
+	// idleConnBroken means that the other side ended the connection, and that the port has accepted no connection
+	// since.
+	idleConnBroken
 )
 
 const (
-	// lineRenewInterval is how long a line is kept before it is replaced. A NAT or a firewall forgets a connection that
-	// is idle for a few minutes.
-	lineRenewInterval = time.Minute
+	// idleConnRenewInterval is how long an idle connection is kept before it is replaced. A NAT or a firewall forgets a
+	// connection that is idle for a few minutes.
+	idleConnRenewInterval = time.Minute
 	// socketCloseDelay is the time allowed for the kernel to close the other sockets of a dying process.
 	socketCloseDelay = 100 * time.Millisecond
-	// maxDroppedLines is how many consecutive lines a live process must close to show that it closes idle connections.
-	maxDroppedLines = 2
+	// maxDroppedIdleConns is how many consecutive connections a live process must close to show that it closes idle
+	// connections.
+	maxDroppedIdleConns = 2
 	// minIdleLimit is how long a process must keep an idle connection for it to be worth replacing all the time.
 	minIdleLimit = 3 * time.Second
 )
 
-// holdLine keeps a line to a port of p until ctx ends, or until it is clear that the process closes idle connections
-// too soon. If it closes them only after a while, as HBase does where it requires TLS, each line is renewed in time.
-func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
-	var line net.Conn // nil if there is none
-	defer func() { hangUp(line) }()
+// maintainIdleConn keeps an idle connection to a port of p until ctx ends, or until it is clear that the process closes
+// idle connections too soon. If it closes them only after a while, as HBase does where it requires TLS, the connection
+// is renewed before that happens.
+func (d *Detector) maintainIdleConn(ctx context.Context, p *process, to port) {
+	var conn net.Conn // nil if there is none
+	defer func() { closeConn(conn) }()
 	var opened time.Time
 	var lasted, idleLimit time.Duration // idleLimit is 0 unless the process closes idle connections
 	for dropped, justEnded := 0, false; ctx.Err() == nil; {
 		next, err := d.dial(ctx, to)
 		d.setFailure(p, err)
-		d.updateClosure(p, err)
+		d.updateClosedPeriod(p, err)
 		switch {
-		case err == nil && dropped == maxDroppedLines && lasted < minIdleLimit:
-			hangUp(next)
-			d.setLine(p, noLine)
+		case err == nil && dropped == maxDroppedIdleConns && lasted < minIdleLimit:
+			closeConn(next)
+			d.setIdleConnState(p, idleConnNone)
 			return
 		case err == nil:
-			if dropped == maxDroppedLines {
-				dropped, idleLimit = 0, min(lasted, lineRenewInterval)
+			if dropped == maxDroppedIdleConns {
+				dropped, idleLimit = 0, min(lasted, idleConnRenewInterval)
 			}
-			if line != nil {
+			if conn != nil {
 				d.forgetProxy(p, opened)
 			}
-			hangUp(line)
-			line, opened = next, time.Now()
-			d.lookForProxy(ctx, p, to)
-			d.setLine(p, lineOpen)
+			closeConn(conn)
+			conn, opened = next, time.Now()
+			d.checkForProxy(ctx, p, to)
+			d.setIdleConnState(p, idleConnOpen)
 		case justEnded && refused(err):
-			d.setLine(p, lineBroken)
-			signal(p.broken)
+			d.setIdleConnState(p, idleConnBroken)
+			signal(p.idleConnBroke)
 			signal(d.wake)
 		}
 		var orderly bool
-		justEnded, orderly = awaitLineEnd(ctx, line, cmp.Or(idleLimit*2/3, lineRenewInterval))
+		justEnded, orderly = awaitIdleConnEnd(ctx, conn, cmp.Or(idleLimit*2/3, idleConnRenewInterval))
 		if justEnded {
 			d.markAlive(p.id, time.Now())
-			hangUp(line)
-			line, lasted, dropped = nil, time.Since(opened), dropped+1
-			// A live process ends a line that was not renewed in time. If the renewal was refused, that was a firewall.
+			closeConn(conn)
+			conn, lasted, dropped = nil, time.Since(opened), dropped+1
+			// A live process closes a connection that was not renewed in time. If the renewal was refused, a firewall
+			// did that.
 			justEnded = idleLimit == 0 || lasted < idleLimit*5/6
 			if justEnded || !refused(err) {
-				d.setLine(p, noLine)
+				d.setIdleConnState(p, idleConnNone)
 			}
 			if justEnded && orderly {
-				d.setClosure(p, closure{from: time.Now(), until: time.Now()})
+				d.setClosedPeriod(p, closedPeriod{from: time.Now(), until: time.Now()})
 			}
 			_ = timeouts.Sleep(ctx, socketCloseDelay)
 			continue
 		}
 		switch {
-		case line != nil:
-		case dropped > 0: // the line has only just ended, and the address may be about to vanish
+		case conn != nil:
+		case dropped > 0: // the connection has only just ended, and the address may be about to vanish
 			_ = timeouts.Sleep(ctx, retryDelay)
 		default:
 			_ = timeouts.Sleep(ctx, maxProbeInterval)
@@ -97,21 +104,21 @@ func (d *Detector) holdLine(ctx context.Context, p *process, to port) {
 	}
 }
 
-// awaitLineEnd waits for at most limit, and reports whether the other side ended the line, which may be nil.
-// orderly means that it was closed cleanly, not reset.
-func awaitLineEnd(ctx context.Context, line net.Conn, limit time.Duration) (ended, orderly bool) {
-	if line == nil {
+// awaitIdleConnEnd waits for at most limit, and reports whether the other side ended conn, which may be nil. orderly
+// means that it was closed cleanly, not reset.
+func awaitIdleConnEnd(ctx context.Context, conn net.Conn, limit time.Duration) (ended, orderly bool) {
+	if conn == nil {
 		return false, false
 	}
-	defer context.AfterFunc(ctx, func() { hangUp(line) })()
-	_ = line.SetReadDeadline(time.Now().Add(limit)) // if this fails, so does the read
-	_, err := io.Copy(io.Discard, line)
+	defer context.AfterFunc(ctx, func() { closeConn(conn) })()
+	_ = conn.SetReadDeadline(time.Now().Add(limit)) // if this fails, so does the read
+	_, err := io.Copy(io.Discard, conn)
 	return ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded), err == nil
 }
 
-func hangUp(line net.Conn) {
-	if line != nil {
-		_ = line.Close()
+func closeConn(conn net.Conn) {
+	if conn != nil {
+		_ = conn.Close()
 	}
 }
 
@@ -119,54 +126,56 @@ func hangUp(line net.Conn) {
 func (d *Detector) markAlive(id znode.SessionID, until time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if p := d.processes[id]; p != nil && until.After(p.lastAlive) {
-		p.lastAlive = until
+	if p := d.processes[id]; p != nil && until.After(p.lastAliveAt) {
+		p.lastAliveAt = until
 	}
 }
 
-func (d *Detector) setLine(p *process, state lineState) {
+func (d *Detector) setIdleConnState(p *process, state idleConnState) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	p.line = state
+	p.idleConn = state
 }
 
-// closureSlack is how far apart a busy server may notice the ends of two connections that a dying process has closed.
-const closureSlack = time.Second
+// closedPeriodSlack is the time that may pass between a busy server noticing the ends of two connections that a dying
+// process has closed together.
+const closedPeriodSlack = time.Second
 
-// closure is the period in which a process is known to have had its port closed. It begins when the process closes the
-// line cleanly, and lasts while the port refuses connections. A reset begins none, because a device in between may have
-// sent it. The zero value means that there is none.
-type closure struct{ from, until time.Time }
+// closedPeriod is the period in which a process is known to have had its port closed. It begins when the process closes
+// the idle connection cleanly, and lasts while the port refuses connections. A reset does not begin such a period,
+// because a middlebox may have sent it. The zero value means that there is none.
+type closedPeriod struct{ from, until time.Time }
 
-// covers reports whether the client ended its session's connection during the closure. Only then does a port that no
-// longer answers mean death: a live process may close either connection, but has no reason to close both at once.
-func (c closure) covers(e disconnect) bool {
-	return !e.at.IsZero() && e.at.After(c.from.Add(-closureSlack)) && e.at.Before(c.until.Add(closureSlack))
+// covers reports whether the client ended its session's connection during c. Only then does a port that no longer
+// answers mean death: a live process may close either connection, but has no reason to close both at once.
+func (c closedPeriod) covers(e disconnect) bool {
+	return !e.at.IsZero() && e.at.After(c.from.Add(-closedPeriodSlack)) && e.at.Before(c.until.Add(closedPeriodSlack))
 }
 
-// probeTimeout returns how long a probe waits for the port of p. Once a closed port has ignored a full attempt, further
-// ones are short, because each delays the verdict.
+// probeTimeout returns how long a probe waits for the port of p. Once an attempt has timed out on a port that is known
+// to be closed, further attempts are short, because each delays the verdict.
 func (p *process) probeTimeout() time.Duration {
-	if !p.closure.from.IsZero() && p.failure.err != nil && !refused(p.failure.err) {
+	if !p.closedPeriod.from.IsZero() && p.failure.err != nil && !refused(p.failure.err) {
 		return probeInterval
 	}
 	return connectTimeout
 }
 
-func (d *Detector) setClosure(p *process, c closure) {
+func (d *Detector) setClosedPeriod(p *process, c closedPeriod) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	p.closure = c
+	p.closedPeriod = c
 }
 
-// updateClosure applies the result of an attempt to open a line. A refusal counts until the next attempt.
-func (d *Detector) updateClosure(p *process, err error) {
+// updateClosedPeriod applies the result of an attempt to open an idle connection. A refusal counts until the next
+// attempt.
+func (d *Detector) updateClosedPeriod(p *process, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
 	case err == nil:
-		p.closure = closure{}
-	case refused(err) && !p.closure.from.IsZero():
-		p.closure.until = time.Now().Add(maxProbeInterval)
+		p.closedPeriod = closedPeriod{}
+	case refused(err) && !p.closedPeriod.from.IsZero():
+		p.closedPeriod.until = time.Now().Add(maxProbeInterval)
 	}
 }

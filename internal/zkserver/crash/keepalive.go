@@ -13,98 +13,104 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file finds out whether the machine of each process still answers this server. It maintains a connection with TCP
+// keepalive probes to each process, asks the kernel when a probe was last acknowledged, and records an outage for each
+// machine that has stopped answering. unreachable.go acts on those outages.
+
 const (
-	// pulseInterval is the time between two keep-alive probes on a pulse.
-	pulseInterval = time.Second
-	// redialInterval is the time between two attempts to replace a pulse that has ended or gets no answers.
+	// keepaliveInterval is the time between two TCP keepalive probes.
+	keepaliveInterval = time.Second
+	// redialInterval is the time between two attempts to replace a keepalive connection that has ended or gets no
+	// answers.
 	redialInterval = 3 * time.Second
 	// maxKeepAliveProbes is the most unanswered probes that Linux can count.
 	maxKeepAliveProbes = 127
 )
 
-// pulse is a second idle connection to the port of a process, on which the kernel sends keep-alive probes. The other
-// kernel acknowledges them while the process is paused. A new connection cannot show that: once the queue of a paused
-// process is full, its port ignores new connections, just like a machine that is off.
-type pulse struct {
+// keepaliveConn is a second idle connection to the port of a process, on which the kernel sends keep-alive probes. The
+// other kernel acknowledges them while the process is paused. A new connection cannot show that: once the queue of a
+// paused process is full, its port ignores new connections, just like a machine that is off.
+type keepaliveConn struct {
 	conn net.Conn // nil if there is none
-	// vouched is until when the machine counts as answering because it has refused or ended a connection.
-	vouched time.Time
-	// gaps is until when the process counts as closing its pulses too soon to have one all the time.
-	gaps time.Time
+	// aliveUntil is the time until which the machine counts as answering, because it has refused or ended a connection.
+	aliveUntil time.Time
+	// gapsUntil is the time until which monitoring counts as incomplete, because the process closes these connections
+	// too soon for one to be open at all times.
+	gapsUntil time.Time
 }
 
-// holdPulse keeps a pulse to a port of p until ctx ends.
-func (d *Detector) holdPulse(ctx context.Context, p *process, to port) {
-	var held pulse
-	defer func() { hangUp(held.conn) }()
+// maintainKeepalive keeps a keepalive connection to a port of p until ctx ends.
+func (d *Detector) maintainKeepalive(ctx context.Context, p *process, to port) {
+	var current keepaliveConn
+	defer func() { closeConn(current.conn) }()
 	for backoff := redialInterval; ctx.Err() == nil; {
-		old, dialed := held.conn, time.Now()
+		old, dialed := current.conn, time.Now()
 		switch next, err := d.dial(ctx, to); {
-		case err == nil && !startPulse(next):
-			hangUp(next)
+		case err == nil && !startKeepalive(next):
+			closeConn(next)
 			return
 		case err == nil:
-			held = pulse{conn: next, gaps: held.gaps}
+			current = keepaliveConn{conn: next, gapsUntil: current.gapsUntil}
 		case refused(err):
-			held.vouched = time.Now().Add(redialInterval + pulseInterval)
+			current.aliveUntil = time.Now().Add(redialInterval + keepaliveInterval)
 		}
-		if d.setPulse(p, held); held.conn != old {
-			hangUp(old)
+		if d.setKeepalive(p, current); current.conn != old {
+			closeConn(old)
 		}
 		wait := redialInterval
-		if held.conn != nil && awaitPulseEnd(ctx, held.conn) {
+		if current.conn != nil && awaitKeepaliveEnd(ctx, current.conn) {
 			if time.Since(dialed) >= minIdleLimit {
-				backoff = redialInterval // which has passed, so there is no gap
+				backoff = redialInterval // that much time has already passed, so the next dial is immediate
 			}
-			wait, backoff = backoff, min(2*backoff, lineRenewInterval) // some programs close idle connections
-			hangUp(held.conn)
-			held = pulse{vouched: time.Now().Add(wait + pulseInterval)}
+			wait, backoff = backoff, min(2*backoff, idleConnRenewInterval) // some programs close idle connections
+			closeConn(current.conn)
+			current = keepaliveConn{aliveUntil: time.Now().Add(wait + keepaliveInterval)}
 			if wait > 2*redialInterval {
-				held.gaps = held.vouched.Add(minIdleLimit)
+				current.gapsUntil = current.aliveUntil.Add(minIdleLimit)
 			}
-			d.setPulse(p, held)
+			d.setKeepalive(p, current)
 		}
 		_ = timeouts.Sleep(ctx, time.Until(dialed.Add(wait)))
 	}
 }
 
-func (d *Detector) setPulse(p *process, to pulse) {
+func (d *Detector) setKeepalive(p *process, to keepaliveConn) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	p.pulse = to
+	p.keepalive = to
 }
 
-// awaitPulseEnd returns true when the connection has ended, and false after a call to redial.
-func awaitPulseEnd(ctx context.Context, c net.Conn) bool {
-	defer context.AfterFunc(ctx, func() { hangUp(c) })()
+// awaitKeepaliveEnd returns true when the connection has ended, and false after a call to redial.
+func awaitKeepaliveEnd(ctx context.Context, c net.Conn) bool {
+	defer context.AfterFunc(ctx, func() { closeConn(c) })()
 	_ = c.SetReadDeadline(time.Time{}) // if this fails, so does the read
 	_, err := io.Copy(io.Discard, c)
 	return !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// redial makes holdPulse try a new connection, in case a firewall has only forgotten this one.
-func (p pulse) redial() { _ = p.conn.SetReadDeadline(time.Now()) }
+// redial makes maintainKeepalive try a new connection, in case a firewall has only forgotten this one.
+func (p keepaliveConn) redial() { _ = p.conn.SetReadDeadline(time.Now()) }
 
-// beats reports whether the machine acknowledges the probes.
-func (p pulse) beats() bool {
+// answered reports whether the machine acknowledges the probes.
+func (p keepaliveConn) answered() bool {
 	quiet, known := sinceLastPacket(p.conn)
 	return known && quiet < overdueAfter
 }
 
-// startPulse turns a connection into a pulse. It returns false if this system cannot tell when a probe was answered.
-func startPulse(c net.Conn) bool {
+// startKeepalive enables keepalive probes on c. It returns false if this system cannot tell when a probe was answered.
+func startKeepalive(c net.Conn) bool {
 	_, known := sinceLastPacket(c)
 	if tcp, is := c.(*net.TCPConn); is {
-		return known && probeOften(tcp, true) == nil && neverTimeOut(tcp) == nil
+		return known && setFastKeepalive(tcp, true) == nil && neverTimeOut(tcp) == nil
 	}
 	return known
 }
 
-// probeOften makes the kernel probe a connection every pulseInterval, or at Go's default rate again.
-func probeOften(c *net.TCPConn, often bool) error {
+// setFastKeepalive makes the kernel probe a connection every keepaliveInterval, or at Go's default rate again.
+func setFastKeepalive(c *net.TCPConn, often bool) error {
 	config := net.KeepAliveConfig{Enable: true}
 	if often {
-		config.Idle, config.Interval, config.Count = pulseInterval, pulseInterval, maxKeepAliveProbes
+		config.Idle, config.Interval, config.Count = keepaliveInterval, keepaliveInterval, maxKeepAliveProbes
 	}
 	return c.SetKeepAliveConfig(config)
 }
@@ -122,48 +128,50 @@ func sinceLastPacket(c net.Conn) (quiet time.Duration, known bool) {
 
 const (
 	// overdueAfter is the silence after which a machine has missed two probes. Other ways to reach it are tried then.
-	overdueAfter = 2*pulseInterval + pulseInterval/2
-	// unreachableAfter is the silence after which those have failed too, and all servers find the machine overdue.
-	unreachableAfter = overdueAfter + 2*pulseInterval
+	overdueAfter = 2*keepaliveInterval + keepaliveInterval/2
+	// unreachableAfter is the silence after which those other ways have failed too, and all servers consider the
+	// machine overdue.
+	unreachableAfter = overdueAfter + 2*keepaliveInterval
 )
 
-// finding is what a server says about a process whose machine it does not reach. The zero value means that the machine
-// has stopped answering, but not for long enough.
-type finding struct {
-	// Unknown means that the server has no pulse, and therefore no evidence.
+// outageStatus is what a server reports about a process whose machine it does not reach. The zero value means that the
+// machine has stopped answering, but not for long enough.
+type outageStatus struct {
+	// Unknown means that the server has no keepalive connection, and therefore no evidence.
 	Unknown bool `json:"unknown,omitempty"`
-	// Mass means that half or more of the cluster's machines were silent together with this one.
-	Mass bool `json:"mass,omitempty"`
-	// Reports means that the master still hears from the process.
-	Reports bool `json:"reports,omitempty"`
+	// MassOutage means that half or more of the cluster's machines were silent together with this one.
+	MassOutage bool `json:"mass,omitempty"`
+	// StillReports means that the master still hears from the process.
+	StillReports bool `json:"reports,omitempty"`
 	// Due means that the timeout has passed, and that the master was asked after that.
 	Due bool `json:"due,omitempty"`
 }
 
-// findings holds the findings of one server, by session. That server reaches the machines of all other processes.
-type findings map[znode.SessionID]finding
+// outageStatuses holds the outages that one server sees, by session. The server reaches the machine of every process
+// that has no entry.
+type outageStatuses map[znode.SessionID]outageStatus
 
-// contact is this server's view of the machine of a process. Detector.surveying guards it.
-type contact struct {
-	path  znode.Path // the process's first znode
-	host  netip.Addr // the address of its port; invalid if that is unknown
-	pulse pulse
+// reachability is this server's view of the machine of a process. Detector.reachMu guards it.
+type reachability struct {
+	path      znode.Path // the process's first znode
+	host      netip.Addr // the address of its port; invalid if that is unknown
+	keepalive keepaliveConn
 
-	beats    bool          // the pulse is answered
-	unknown  bool          // there is no evidence either way
-	answered time.Time     // when the machine last answered
-	unserved time.Duration // session.Manager.Unserved at that time
-	probed   *net.TCPConn  // the session's connection, while it is probed like a pulse
-	outage   *outage       // nil unless the machine is overdue
+	keepaliveAnswered bool          // the keepalive probes are acknowledged
+	noEvidence        bool          // there is no evidence either way
+	answeredAt        time.Time     // when the machine last answered
+	unserved          time.Duration // the total time without service to clients (session.Manager.Unserved) by then
+	probedSocket      *net.TCPConn  // the session's connection, while it has keepalive probes too
+	outage            *outage       // nil unless the machine is overdue
 }
 
 // outage is a period in which the machine of a process does not answer this server.
 type outage struct {
-	finding
+	outageStatus
 	timeout  time.Duration // 0 if the session keeps its own timeout
 	from     time.Time     // when the timeout began to count
 	unserved time.Duration // session.Manager.Unserved at that time
-	master   hearing
+	master   masterCheck
 }
 
 // deadline returns when the timeout passes. Time in which no client was served does not count.
@@ -178,49 +186,50 @@ func (o *outage) restart(from time.Time, unserved time.Duration) {
 	}
 }
 
-// survey updates all contacts. It returns the findings, and the processes that have an outage. d.surveying must be
-// held.
-func (d *Detector) survey() (found findings, overdue []*process) {
-	all, now, unserved := d.contacts(), time.Now(), d.o.Sessions.Unserved()
+// collectOutages updates the reachability of all processes. It returns the status of each outage, and the processes
+// that have one. d.reachMu must be held.
+func (d *Detector) collectOutages() (found outageStatuses, overdue []*process) {
+	all, now, unserved := d.copyToReachability(), time.Now(), d.o.Sessions.Unserved()
 	for _, p := range all {
-		d.listen(p, now)
+		d.updateLastAnswer(p, now)
 	}
 	shareAnswers(all)
-	found = findings{}
+	found = outageStatuses{}
 	for _, p := range all {
-		switch c := p.contact; {
-		case now.Sub(c.answered) <= pulseInterval:
+		switch c := p.reach; {
+		case now.Sub(c.answeredAt) <= keepaliveInterval:
 			c.outage, c.unserved = nil, unserved
-		case now.Sub(c.answered) < overdueAfter:
+		case now.Sub(c.answeredAt) < overdueAfter:
 			c.outage = nil
-		case c.unknown:
-			c.outage, found[p.id] = nil, finding{Unknown: true}
+		case c.noEvidence:
+			c.outage, found[p.id] = nil, outageStatus{Unknown: true}
 		default:
 			// The timeout counts from the first probe that got no answer.
-			if from := c.answered.Add(pulseInterval); c.outage == nil || from.Sub(c.outage.from) > pulseInterval {
+			from := c.answeredAt.Add(keepaliveInterval)
+			if c.outage == nil || from.Sub(c.outage.from) > keepaliveInterval {
 				c.outage = &outage{timeout: d.o.UnreachableTimeout(c.path), from: from, unserved: c.unserved}
 			}
 			overdue = append(overdue, p)
 		}
 	}
-	markMass(all, overdue, now)
+	markMassOutages(all, overdue, now)
 	for _, p := range overdue {
-		o := p.contact.outage
+		o := p.reach.outage
 		o.Due = o.timeout > 0 && o.master.confirms(o.deadline(unserved))
-		found[p.id] = o.finding
+		found[p.id] = o.outageStatus
 	}
 	return found, overdue
 }
 
-// contacts returns all processes, after it has copied what d.mu guards into their contacts.
-func (d *Detector) contacts() []*process {
+// copyToReachability returns all processes, after it has copied what d.mu guards into their reachability.
+func (d *Detector) copyToReachability() []*process {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := make([]*process, 0, len(d.processes))
 	for _, p := range d.processes {
-		c := p.contact
-		if c.path, c.pulse = p.paths[0], p.pulse; p.shared {
-			c.pulse = pulse{} // it may lead to another machine
+		c := p.reach
+		if c.path, c.keepalive = p.paths[0], p.keepalive; p.portShared {
+			c.keepalive = keepaliveConn{} // it may lead to another machine
 		}
 		if p.ports != nil && !c.host.IsValid() {
 			c.host = hostOf(string(p.ports[0]))
@@ -230,73 +239,73 @@ func (d *Detector) contacts() []*process {
 	return all
 }
 
-// listen finds out when the machine of p last answered. If the pulse is overdue, the session's connection is probed
-// too, because a firewall may block only the port.
-func (d *Detector) listen(p *process, now time.Time) {
-	c := p.contact
-	quiet, known := sinceLastPacket(c.pulse.conn)
-	if c.beats, c.unknown = known && quiet < overdueAfter, !known; known {
-		c.answer(now.Add(-quiet))
+// updateLastAnswer finds out when the machine of p last answered. If the keepalive connection is overdue, the session's
+// connection is probed too, because a firewall may block only the port.
+func (d *Detector) updateLastAnswer(p *process, now time.Time) {
+	c := p.reach
+	quiet, known := sinceLastPacket(c.keepalive.conn)
+	if c.keepaliveAnswered, c.noEvidence = known && quiet < overdueAfter, !known; known {
+		c.markAnswered(now.Add(-quiet))
 	}
-	if c.beats {
-		c.probe(nil)
+	if c.keepaliveAnswered {
+		c.probeSocket(nil)
 		return
 	}
 	socket := d.o.Sessions.Socket(p.id)
-	if now.Before(c.pulse.vouched) || c.unknown && socket != nil {
-		c.answer(now)
+	if now.Before(c.keepalive.aliveUntil) || c.noEvidence && socket != nil {
+		c.markAnswered(now)
 	}
-	if c.unknown {
-		c.probe(nil)
+	if c.noEvidence {
+		c.probeSocket(nil)
 		return
 	}
-	c.pulse.redial()
-	c.probe(socket)
+	c.keepalive.redial()
+	c.probeSocket(socket)
 	if quiet, known := sinceLastPacket(socket); known {
-		c.answer(now.Add(-quiet))
+		c.markAnswered(now.Add(-quiet))
 	} else if info, _ := d.o.Sessions.Info(p.id); info.Connected {
-		c.answer(now.Add(-info.Heard))
+		c.markAnswered(now.Add(-info.Heard))
 	}
 }
 
-func (c *contact) answer(at time.Time) {
-	if at.After(c.answered) {
-		c.answered = at
+func (c *reachability) markAnswered(at time.Time) {
+	if at.After(c.answeredAt) {
+		c.answeredAt = at
 	}
 }
 
-// probe makes socket, which may be nil, the only connection of the session that is probed like a pulse.
-func (c *contact) probe(socket net.Conn) {
+// probeSocket makes socket, which may be nil, the only connection of the session with fast keepalive probes.
+func (c *reachability) probeSocket(socket net.Conn) {
 	tcp, _ := socket.(*net.TCPConn)
-	if tcp == c.probed {
+	if tcp == c.probedSocket {
 		return
 	}
-	if c.probed != nil {
-		_ = probeOften(c.probed, false) // it may be closed
+	if c.probedSocket != nil {
+		_ = setFastKeepalive(c.probedSocket, false) // it may be closed
 	}
-	if c.probed = tcp; tcp != nil {
-		_ = probeOften(tcp, true)
+	if c.probedSocket = tcp; tcp != nil {
+		_ = setFastKeepalive(tcp, true)
 	}
 }
 
 // shareAnswers lets an answer for one process count for the silent processes on the same machine.
 func shareAnswers(all []*process) {
-	silent := map[netip.Addr][]*contact{}
+	silent := map[netip.Addr][]*reachability{}
 	for _, p := range all {
-		if c := p.contact; !c.beats && c.host.IsValid() {
+		if c := p.reach; !c.keepaliveAnswered && c.host.IsValid() {
 			silent[c.host] = append(silent[c.host], c)
 		}
 	}
 	for _, p := range all {
-		for _, c := range silent[p.contact.host] {
-			c.answer(p.contact.answered)
+		for _, c := range silent[p.reach.host] {
+			c.markAnswered(p.reach.answeredAt)
 		}
 	}
 }
 
-// markMass marks the outages of each cluster in which at least as many machines are silent as answer. A mark stays
-// until its machine answers, because the machines neither come back nor time out all at the same moment.
-func markMass(all, overdue []*process, now time.Time) {
+// markMassOutages marks the outages of each cluster in which at least as many machines are silent as answer. A mark
+// stays until its machine answers, because the machines neither come back nor time out all at the same moment.
+func markMassOutages(all, overdue []*process, now time.Time) {
 	if len(overdue) == 0 {
 		return
 	}
@@ -306,9 +315,9 @@ func markMass(all, overdue []*process, now time.Time) {
 	}
 	votes, surplus := map[machine]int{}, map[znode.Path]int{}
 	for _, p := range all {
-		if c := p.contact; c.outage != nil {
+		if c := p.reach; c.outage != nil {
 			votes[machine{p.cluster, c.host}] = 1
-		} else if c.beats {
+		} else if c.keepaliveAnswered {
 			votes[machine{p.cluster, c.host}] = -1
 		}
 	}
@@ -316,16 +325,16 @@ func markMass(all, overdue []*process, now time.Time) {
 		surplus[m.cluster] += vote
 	}
 	for _, p := range overdue {
-		if c := p.contact; surplus[p.cluster] >= 0 && now.Sub(c.answered) >= unreachableAfter {
-			c.outage.Mass = true
+		if c := p.reach; surplus[p.cluster] >= 0 && now.Sub(c.answeredAt) >= unreachableAfter {
+			c.outage.MassOutage = true
 		}
 	}
 }
 
-// findings returns this server's current findings.
-func (d *Detector) findings() findings {
-	d.surveying.Lock()
-	defer d.surveying.Unlock()
-	found, _ := d.survey()
+// outageStatuses returns the outages that this server currently sees.
+func (d *Detector) outageStatuses() outageStatuses {
+	d.reachMu.Lock()
+	defer d.reachMu.Unlock()
+	found, _ := d.collectOutages()
 	return found
 }

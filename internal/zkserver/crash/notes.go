@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file writes the Detector's notes to the store, and deletes those that are no longer needed.
+
 const (
 	postTimeout   = 4 * time.Second
 	pruneInterval = time.Minute
@@ -30,11 +32,11 @@ func (d *Detector) post(ctx context.Context, notes ...store.Op) error {
 	return nil
 }
 
-// postSoon queues a note, which maintainNotes writes as soon as the store accepts it.
-func (d *Detector) postSoon(note store.Op) {
+// queueNote queues a note, which maintainNotes writes as soon as the store accepts it.
+func (d *Detector) queueNote(note store.Op) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.unposted[note.Key] = note
+	d.queuedNotes[note.Key] = note
 }
 
 // maintainNotes writes queued and periodic notes, and deletes obsolete ones, until ctx ends.
@@ -42,8 +44,8 @@ func (d *Detector) maintainNotes(ctx context.Context) {
 	var obsolete map[store.Key]bool
 	pruned, known := time.Now(), mistakes.All(d.o.Board)
 	for timeouts.Sleep(ctx, updateInterval) == nil {
-		d.postUnposted(ctx)
-		_ = d.post(ctx, append(d.silenceOps(), d.witnessOps()...)...) // retried in the next round
+		d.postQueuedNotes(ctx)
+		_ = d.post(ctx, append(d.silenceOps(), d.voterOps()...)...) // retried in the next round
 		now := mistakes.All(d.o.Board)
 		if !maps.EqualFunc(now, known, func(_, _ Mistake) bool { return true }) {
 			d.o.Corrected()
@@ -54,9 +56,9 @@ func (d *Detector) maintainNotes(ctx context.Context) {
 	}
 }
 
-func (d *Detector) postUnposted(ctx context.Context) {
+func (d *Detector) postQueuedNotes(ctx context.Context) {
 	d.mu.Lock()
-	notes := slices.Collect(maps.Values(d.unposted))
+	notes := slices.Collect(maps.Values(d.queuedNotes))
 	d.mu.Unlock()
 	if d.post(ctx, notes...) != nil {
 		return
@@ -64,8 +66,8 @@ func (d *Detector) postUnposted(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, note := range notes {
-		if bytes.Equal(d.unposted[note.Key].Value, note.Value) { // or a newer one has been queued
-			delete(d.unposted, note.Key)
+		if bytes.Equal(d.queuedNotes[note.Key].Value, note.Value) { // or a newer one has been queued
+			delete(d.queuedNotes, note.Key)
 		}
 	}
 }
@@ -91,7 +93,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 	b, now := d.o.Board, map[store.Key]bool{}
 	removals := slices.Concat(
 		deleteOps(b, questions, nil), deleteOps(b, answers, nil), deleteOps(b, verdicts, needed),
-		deleteOps(b, mistakes, needed), deleteOps(b, limits, needed), deleteOps(b, witnesses, needed),
+		deleteOps(b, mistakes, needed), deleteOps(b, limitRejections, needed), deleteOps(b, voters, needed),
 		deleteOps(b, machines, needed),
 	)
 	for _, removal := range removals {

@@ -8,31 +8,31 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// interrupted is a store that calls during in the middle of each commit.
-type interrupted struct {
+// hookedStore is a store that calls during in the middle of each commit.
+type hookedStore struct {
 	store.Store
 	during func()
 }
 
-func (s *interrupted) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
+func (s *hookedStore) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
 	s.during()
 	return s.Store.Commit(ctx, txn)
 }
 
 func TestNoteQueuedDuringAPostIsKept(t *testing.T) {
-	st := &interrupted{Store: memstore.New()}
+	st := &hookedStore{Store: memstore.New()}
 	defer st.Close()
 	d := New(Options{Store: st})
-	newer := limits.Put("1", limit{Option: "newer"})
-	st.during = func() { d.postSoon(newer) }
+	newer := limitRejections.Put("1", limitRejection{Option: "newer"})
+	st.during = func() { d.queueNote(newer) }
 
-	d.postSoon(limits.Put("1", limit{Option: "older"}))
-	d.postUnposted(t.Context())
-	if got := d.unposted[newer.Key].Value; string(got) != string(newer.Value) {
+	d.queueNote(limitRejections.Put("1", limitRejection{Option: "older"}))
+	d.postQueuedNotes(t.Context())
+	if got := d.queuedNotes[newer.Key].Value; string(got) != string(newer.Value) {
 		t.Fatalf("after the first post, the queue has %q; want %q", got, newer.Value)
 	}
-	d.postUnposted(t.Context())
-	if len(d.unposted) != 0 {
-		t.Errorf("after the second post, the queue has %v; want nothing", d.unposted)
+	d.postQueuedNotes(t.Context())
+	if len(d.queuedNotes) != 0 {
+		t.Errorf("after the second post, the queue has %v; want nothing", d.queuedNotes)
 	}
 }

@@ -12,10 +12,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file lets a server ask the others what they know about a process. Questions and answers are notes in the store,
+// so the servers need no connection to each other.
+
 const (
 	// Questions have random names. An answer's name is the question's name, a slash, and the answering server's id.
-	questions notes.Topic[question]  = "question"
-	answers   notes.Topic[testimony] = "answer"
+	questions notes.Topic[question] = "question"
+	answers   notes.Topic[response] = "answer"
 	// answerTimeout is how long a server waits for the others to answer. A server that has just died does not answer.
 	answerTimeout = time.Second
 	// operatorTimeout is how long Expire waits when it asks a second time. The ports of a machine that is off drop
@@ -33,29 +36,31 @@ type question struct {
 	From    string          `json:"from"`
 }
 
-// testimony is what one server knows about a process.
-type testimony struct {
-	// Lives means that the port accepts a connection, or refuses one while the line is open, as a firewall would,
-	// or ignores one while the pulse is answered.
-	Lives bool `json:"lives,omitempty"`
-	// LineOpen means that the process has not ended this server's line. Version 1.5 and older never set it.
-	LineOpen bool `json:"lineOpen,omitempty"`
+// response is what one server knows about a process.
+type response struct {
+	// Alive means that the port accepts a connection, or refuses one while the idle connection is open, as a firewall
+	// would, or ignores one while keepalive probes are acknowledged.
+	Alive bool `json:"lives,omitempty"`
+	// IdleConnOpen means that the process has not ended this server's idle connection. Version 1.5 and older never set
+	// it.
+	IdleConnOpen bool `json:"lineOpen,omitempty"`
 	// Proxied means that a proxy answers for the machine. Version 1.7 and older never set it.
 	Proxied bool `json:"proxied,omitempty"`
-	// Knows means that the port has accepted a connection from this server before.
-	Knows bool `json:"knows,omitempty"`
-	// Keeps means that this server keeps the session, and therefore judges the process itself.
-	Keeps bool `json:"keeps,omitempty"`
-	// Quiet is how long ago the process was last heard from, or nil if another server keeps its session. Silent means
-	// that the process is overdue.
-	Quiet  *time.Duration `json:"quiet,omitempty"`
-	Silent bool           `json:"silent,omitempty"`
-	// Machines is the answer about allMachines. It may be empty, but is nil only if the server cannot give it.
-	Machines findings `json:"machines,omitzero"`
+	// KnowsPort means that the port has accepted a connection from this server before.
+	KnowsPort bool `json:"knows,omitempty"`
+	// HasSession means that this server is the session's server, and therefore evaluates the process itself.
+	HasSession bool `json:"keeps,omitempty"`
+	// SinceLastHeard is how long ago the process was last heard from, or nil if its session belongs to another server.
+	// Silent means that the process is overdue.
+	SinceLastHeard *time.Duration `json:"quiet,omitempty"`
+	Silent         bool           `json:"silent,omitempty"`
+	// Machines is the response to a question about allMachines. It may be empty, but is nil only if the server cannot
+	// give it.
+	Machines outageStatuses `json:"machines,omitzero"`
 }
 
-// others returns the other servers that are registered.
-func (d *Detector) others() map[string]string {
+// otherServers returns the other servers that are registered.
+func (d *Detector) otherServers() map[string]string {
 	servers := d.o.Replica.Servers()
 	delete(servers, d.o.Server)
 	return servers
@@ -66,35 +71,35 @@ func (d *Detector) others() map[string]string {
 func (d *Detector) postQuestion(
 	ctx context.Context, about znode.SessionID, notes ...store.Op,
 ) (name string, err error) {
-	if name = rand.Text(); len(d.others()) > 0 {
+	if name = rand.Text(); len(d.otherServers()) > 0 {
 		notes = append(notes, questions.Put(name, question{about, d.o.Server}))
 	}
 	return name, d.post(ctx, notes...)
 }
 
-// ask posts a question, and returns the testimonies of the servers in others that answer within patience, by server.
+// ask posts a question, and returns the responses of the servers in others that answer within timeout, by server.
 func (d *Detector) ask(
-	ctx context.Context, others map[string]string, patience time.Duration, about znode.SessionID, notes ...store.Op,
-) (map[string]testimony, error) {
+	ctx context.Context, others map[string]string, timeout time.Duration, about znode.SessionID, notes ...store.Op,
+) (map[string]response, error) {
 	name, err := d.postQuestion(ctx, about, notes...)
 	if err != nil {
 		return nil, err
 	}
-	heard, late := map[string]testimony{}, time.After(patience)
+	responses, late := map[string]response{}, time.After(timeout)
 	for {
 		changed := d.o.Board.Changed()
 		for server := range others {
 			if t, there := answers.Get(d.o.Board, name+"/"+server); there {
-				heard[server] = t
+				responses[server] = t
 			}
 		}
-		if len(heard) == len(others) {
-			return heard, nil
+		if len(responses) == len(others) {
+			return responses, nil
 		}
 		select {
 		case <-changed:
 		case <-late:
-			return heard, nil
+			return responses, nil
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -123,75 +128,76 @@ func (d *Detector) answerQuestions(ctx context.Context) {
 	}
 }
 
-// answer returns this server's testimony. If the Detector has failed, it objects instead, because the others would
-// take silence for this server's death.
-func (d *Detector) answer(ctx context.Context, id znode.SessionID) testimony {
-	t, ok := supervisor.Call(d.o.Part, 2*answerTimeout, func() testimony { return d.testify(ctx, id) })
+// answer returns this server's response. If the Detector has failed, it responds that the process is alive, because the
+// others would conclude from silence that this server has died.
+func (d *Detector) answer(ctx context.Context, id znode.SessionID) response {
+	t, ok := supervisor.Call(d.o.Part, 2*answerTimeout, func() response { return d.buildResponse(ctx, id) })
 	if !ok || d.failed() {
-		t.Lives, t.Machines = true, findings{}
+		t.Alive, t.Machines = true, outageStatuses{}
 	}
 	return t
 }
 
-// testify returns what this server knows about the process that owns a session.
-func (d *Detector) testify(ctx context.Context, id znode.SessionID) (t testimony) {
+// buildResponse returns what this server knows about the process that owns a session.
+func (d *Detector) buildResponse(ctx context.Context, id znode.SessionID) (t response) {
 	if id == allMachines {
-		return testimony{Machines: d.findings()}
+		return response{Machines: d.outageStatuses()}
 	}
 	p, _ := d.process(id)
-	if t.Knows = p.ports != nil; t.Knows {
+	if t.KnowsPort = p.ports != nil; t.KnowsPort {
 		err := d.probeWithin(ctx, p.probeTimeout(), p.ports[0])
-		t.Lives = err == nil || refused(err) && d.lineStaysOpen(ctx, id) || !refused(err) && d.beats(id)
-		t.LineOpen, t.Proxied = p.line == lineOpen, p.proxied()
+		t.Alive = err == nil || refused(err) && d.idleConnStaysOpen(ctx, id) || !refused(err) && d.keepaliveAnswered(id)
+		t.IdleConnOpen, t.Proxied = p.idleConn == idleConnOpen, p.proxied()
 	}
-	_, t.Keeps = d.o.Sessions.Info(id)
-	if quiet, silent, known := d.quiet(id, p.absent); known {
-		t.Quiet, t.Silent = &quiet, silent
+	_, t.HasSession = d.o.Sessions.Info(id)
+	if quiet, silent, known := d.sinceLastHeard(id, p.absentSince); known {
+		t.SinceLastHeard, t.Silent = &quiet, silent
 	}
 	return t
 }
 
-// lineStaysOpen reports whether the line to a process is open, and is still open after a busy server has had time to
-// notice its end.
-func (d *Detector) lineStaysOpen(ctx context.Context, id znode.SessionID) bool {
+// idleConnStaysOpen reports whether the idle connection to a process is open, and is still open after a busy server has
+// had time to notice its end.
+func (d *Detector) idleConnStaysOpen(ctx context.Context, id znode.SessionID) bool {
 	open := func() bool {
 		p, _ := d.process(id)
-		return p.line == lineOpen
+		return p.idleConn == idleConnOpen
 	}
 	return open() && timeouts.Sleep(ctx, socketCloseDelay) == nil && open()
 }
 
-// witnesses lists the servers that have begun to answer questions. Each note is named after its
+// voters lists the servers that have begun to answer questions. Each note is named after its
 // server and repeats that server's registration, so it does not apply to a later process with the same id.
-const witnesses notes.Topic[string] = "witness"
+const voters notes.Topic[string] = "witness"
 
 const (
-	// minQuestions is how many questions a keeper is asked before a verdict. Questions are counted because time also
-	// passes while the store cannot accept answers.
+	// minQuestions is how many times the session's server is asked before another server reaches a verdict. A timeout
+	// alone would not do, because time also passes while the store cannot accept answers.
 	minQuestions = 4
 	// maxQuestions is how many of the latest questions a suspicion remembers.
 	maxQuestions = 16
 )
 
-// isWitness reports whether a server is registered and has declared that it answers questions.
-func (d *Detector) isWitness(server string) bool {
-	registration, noted := witnesses.Get(d.o.Board, server)
+// isVoter reports whether a server is registered and has declared that it answers questions.
+func (d *Detector) isVoter(server string) bool {
+	registration, noted := voters.Get(d.o.Board, server)
 	return noted && registration == d.o.Replica.Servers()[server]
 }
 
-// witnessOps returns the op that declares this server a witness. It returns nil if the server is not registered or is
-// already a witness, or if there is no process to ask about.
-func (d *Detector) witnessOps() []store.Op {
+// voterOps returns the op that declares this server a voter. It returns nil if the server is not registered or is
+// already a voter, or if there is no process to ask about.
+func (d *Detector) voterOps() []store.Op {
 	registration, registered := d.o.Replica.Servers()[d.o.Server]
-	if !registered || d.isWitness(d.o.Server) || len(d.absences()) == 0 {
+	if !registered || d.isVoter(d.o.Server) || len(d.absences()) == 0 {
 		return nil
 	}
-	return []store.Op{witnesses.Put(d.o.Server, registration)}
+	return []store.Op{voters.Put(d.o.Server, registration)}
 }
 
-// askKeeper asks the keeper once more whether it still keeps the session of p. It does not wait for the answer.
-func (d *Detector) askKeeper(ctx context.Context, p *process, s *suspicion) error {
-	if s.keeper == "" {
+// askSessionServer asks the session's server once more whether it still has the session of p. It does not wait for the
+// answer.
+func (d *Detector) askSessionServer(ctx context.Context, p *process, s *suspicion) error {
+	if s.server == "" {
 		return nil
 	}
 	name, err := d.postQuestion(ctx, p.id)
@@ -199,28 +205,28 @@ func (d *Detector) askKeeper(ctx context.Context, p *process, s *suspicion) erro
 	return err
 }
 
-// keeperObjects reports whether the keeper has answered any question of s, however late, and still keeps the session or
-// can reach the port. Neither is true of a keeper that was restarted.
-func (d *Detector) keeperObjects(p *process, s *suspicion) bool {
+// sessionServerObjects reports whether the session's server has answered any question of s, however late, and still has
+// the session or can reach the port. Neither is true of a server that was restarted.
+func (d *Detector) sessionServerObjects(p *process, s *suspicion) bool {
 	for _, name := range s.questions {
-		t, _ := answers.Get(d.o.Board, name+"/"+s.keeper)
-		if t.Keeps && t.Quiet != nil {
-			d.markAlive(p.id, time.Now().Add(-*t.Quiet))
+		t, _ := answers.Get(d.o.Board, name+"/"+s.server)
+		if t.HasSession && t.SinceLastHeard != nil {
+			d.markAlive(p.id, time.Now().Add(-*t.SinceLastHeard))
 		}
-		if t.Keeps || t.Lives {
+		if t.HasSession || t.Alive {
 			return true
 		}
 	}
 	return false
 }
 
-// keeperYields reports whether this server may end the session of p. If another server keeps it, the board must first
-// be up to date. Otherwise this server might merely have missed the keeper's answer.
-func (d *Detector) keeperYields(ctx context.Context, p *process, s *suspicion) bool {
-	if s.keeper == "" {
+// mayEndSession reports whether this server may end the session of p. If the session belongs to another server, this
+// server first catches up with the store. Otherwise it might merely have missed that server's answer.
+func (d *Detector) mayEndSession(ctx context.Context, p *process, s *suspicion) bool {
+	if s.server == "" {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	return d.o.Replica.CatchUp(ctx, d.o.Store) == nil && !d.keeperObjects(p, s)
+	return d.o.Replica.CatchUp(ctx, d.o.Store) == nil && !d.sessionServerObjects(p, s)
 }

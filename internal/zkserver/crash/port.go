@@ -17,13 +17,16 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file finds the address at which the port of a process accepts connections, checks whether a transparent proxy
+// answers in its place, and explains to operators why a crash could not be detected (Unseen).
+
 // port is an IP address and port number at which a process has accepted a connection.
 type port string
 
 // connectTimeout limits one connection attempt.
 const connectTimeout = 500 * time.Millisecond
 
-func dialSilently(ctx context.Context, address string) (net.Conn, error) {
+func dialWithoutKeepalive(ctx context.Context, address string) (net.Conn, error) {
 	return (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", address)
 }
 
@@ -50,7 +53,7 @@ func (d *Detector) dial(ctx context.Context, to port) (net.Conn, error) {
 func (d *Detector) probe(ctx context.Context, to port) error {
 	c, err := d.dial(ctx, to)
 	if err == nil {
-		hangUp(c)
+		closeConn(c)
 	}
 	return err
 }
@@ -73,14 +76,14 @@ const (
 func (d *Detector) discoverPorts(ctx context.Context, p *process) []port {
 	for next := minDiscoveryDelay; ; {
 		d.mu.Lock()
-		client, connected := p.client, p.absent.IsZero()
+		client, connected := p.client, p.absentSince.IsZero()
 		d.mu.Unlock()
 		if connected {
 			ports, guessed, err := d.resolveAll(ctx, p, hostOf(client))
 			if d.setFailure(p, err); err == nil {
 				d.mu.Lock()
 				defer d.mu.Unlock()
-				p.ports, p.guessed = ports, guessed
+				p.ports, p.portGuessed = ports, guessed
 				return ports
 			}
 			d.o.Log.Debug().Err(err).Strs("ports", p.names).
@@ -108,8 +111,8 @@ func (d *Detector) resolveAll(ctx context.Context, p *process, client netip.Addr
 	return ports, guessed, nil
 }
 
-// resolve returns an address for name, a host:port, that package reach allows and that accepts a connection. named is
-// false if that is the client's own address instead of one to which the name resolves.
+// resolve returns an address for name, a host:port, that dialer.AllowedAddresses allows and that accepts a connection.
+// named is false if that is the client's own address instead of one to which the name resolves.
 func (d *Detector) resolve(
 	ctx context.Context, p *process, name string, client netip.Addr,
 ) (found port, named bool, err error) {
@@ -143,8 +146,8 @@ func (d *Detector) firstOpen(
 ) (found port, err error) {
 	for _, ip := range addresses {
 		found = port(net.JoinHostPort(ip.String(), number))
-		select { // look first, or a proxy that ends right after the probe would pass for the process
-		case <-d.lookForProxy(ctx, p, found):
+		select { // check first, or a proxy that exits right after the probe would be taken for the process
+		case <-d.checkForProxy(ctx, p, found):
 		case <-time.After(proxyHeadStart):
 		}
 		if err = d.probe(ctx, found); err == nil {
@@ -166,61 +169,64 @@ const (
 	unusedPort = 4
 	// proxyHeadStart is how long discovery waits for unusedPort, which a firewall may keep from answering.
 	proxyHeadStart = 50 * time.Millisecond
-	// lookAttempts is how often unusedPort must be silent in a row. One lost packet does not undo a refusal.
-	lookAttempts = 3
+	// proxyCheckAttempts is how many consecutive probes of unusedPort must go unanswered. One lost packet does not undo
+	// a refusal.
+	proxyCheckAttempts = 3
 )
 
-// reply is what the machine of a process does at unusedPort, unless a proxy accepts there. 0 means none yet.
-type reply int
+// unusedPortReply is how the machine of a process responds at unusedPort if no proxy accepts the connection. 0 means
+// that it is not yet known.
+type unusedPortReply int
 
 const (
-	// refusal proves that no proxy takes all ports, or that it is restarting.
-	refusal reply = iota + 1
-	// ignored proves nothing, because a firewall can hide a proxy.
-	ignored
+	// unusedPortRefused proves that no proxy intercepts all ports, unless that proxy is restarting.
+	unusedPortRefused unusedPortReply = iota + 1
+	// unusedPortIgnored proves nothing, because a firewall can hide a proxy.
+	unusedPortIgnored
 )
 
-// lookForProxy starts to find out whether a proxy answers for the machine of a port. The end of such a proxy would look
-// like a crash of p. The channel is closed when the result is known.
+// checkForProxy starts to find out whether a proxy answers for the machine of a port. The exit of such a proxy would
+// look like a crash of p. The channel is closed when the result is known.
 //
-// A proxy can arrive at any time, so each new connection whose end would be evidence needs a look of its own.
-func (d *Detector) lookForProxy(ctx context.Context, p *process, to port) <-chan struct{} {
+// A proxy can arrive at any time, so each new connection whose end would be evidence needs a check of its own.
+func (d *Detector) checkForProxy(ctx context.Context, p *process, to port) <-chan struct{} {
 	done, unused := make(chan struct{}), port(netip.AddrPortFrom(hostOf(string(to)), unusedPort).String())
 	supervisor.Go(ctx, func() {
 		defer close(done)
 		err := d.probe(ctx, unused)
-		for n := 1; n < lookAttempts && err != nil && !refused(err); n++ {
+		for n := 1; n < proxyCheckAttempts && err != nil && !refused(err); n++ {
 			err = d.probe(ctx, unused)
 		}
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		switch p.looked = time.Now(); {
+		switch p.proxyCheckedAt = time.Now(); {
 		case err == nil:
-			p.proxySeen = p.looked
+			p.proxySeenAt = p.proxyCheckedAt
 		case refused(err):
-			p.unused = refusal
-		case p.absent.IsZero() && p.line != lineBroken: // a machine may vanish with its process
-			p.unused = ignored
+			p.unusedPortReply = unusedPortRefused
+		case p.absentSince.IsZero() && p.idleConn != idleConnBroken: // a machine may vanish with its process
+			p.unusedPortReply = unusedPortIgnored
 		}
 	})
 	return done
 }
 
-// forgetProxy takes in a line that has lasted from opened until its renewal. If no proxy has answered since, the line
-// was direct. A look that finds none proves nothing by itself, because the proxy may be restarting.
+// forgetProxy is called for an idle connection that has lasted from opened until its renewal. If no proxy has answered
+// since opened, the connection was direct. A check that finds no proxy proves nothing by itself, because the proxy may
+// be restarting.
 func (d *Detector) forgetProxy(p *process, opened time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if p.proxySeen.Before(opened) {
-		p.proxySeen = time.Time{}
+	if p.proxySeenAt.Before(opened) {
+		p.proxySeenAt = time.Time{}
 	}
 }
 
 // proxied reports whether a proxy answers for the machine of p.
-func (p *process) proxied() bool { return !p.proxySeen.IsZero() }
+func (p *process) proxied() bool { return !p.proxySeenAt.IsZero() }
 
 // direct reports whether there is proof that no proxy answers for the machine of p.
-func (p *process) direct() bool { return p.unused == refusal && !p.proxied() }
+func (p *process) direct() bool { return p.unusedPortReply == unusedPortRefused && !p.proxied() }
 
 // portFailure records why the port of a process accepts no connections. The zero value means that it accepts them.
 type portFailure struct {
@@ -260,25 +266,25 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 	unseen := map[znode.SessionID]Unseen{}
 	for id, p := range d.processes {
 		switch err, lasted := p.failure.err, time.Since(p.failure.since); {
-		case !p.absent.IsZero():
+		case !p.absentSince.IsZero():
 			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
 				unseen[id] = Unseen{Unreachable: p.names}
 			}
 		case p.proxied() && p.ports != nil:
 			unseen[id] = Unseen{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
 				"its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
-		case p.shared:
+		case p.portShared:
 			unseen[id] = Unseen{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
 				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
 		case refused(err) && lasted >= refusedReportDelay:
 			unseen[id] = Unseen{Why: err.Error()}
 		case err != nil && !refused(err) && lasted >= unreachableReportDelay:
 			unseen[id] = Unseen{Why: err.Error(), Unreachable: p.names}
-		case err == nil && p.unused == ignored && p.ports != nil:
+		case err == nil && p.unusedPortReply == unusedPortIgnored && p.ports != nil:
 			unseen[id] = Unseen{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
 				"be behind a proxy; let its firewall admit hquorum to that port",
 				hostOf(string(p.ports[0])), unusedPort)}
-		case time.Now().Before(p.pulse.gaps) && d.o.UnreachableTimeout(p.paths[0]) > 0:
+		case time.Now().Before(p.keepalive.gapsUntil) && d.o.UnreachableTimeout(p.paths[0]) > 0:
 			unseen[id] = Unseen{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
 				"cannot tell when its machine is off", p.ports[0])}
 		}
@@ -286,18 +292,19 @@ func (d *Detector) unseen() map[znode.SessionID]Unseen {
 	return unseen
 }
 
-// markShared marks each process whose guessed port is also the port of another connected process. d.mu must be held.
-func (d *Detector) markShared() {
+// markSharedPorts marks each process whose guessed port is also the port of another connected process. d.mu must be
+// held.
+func (d *Detector) markSharedPorts() {
 	byPort := map[port][]*process{}
 	for _, p := range d.processes {
-		if p.ports != nil && p.absent.IsZero() {
+		if p.ports != nil && p.absentSince.IsZero() {
 			byPort[p.ports[0]] = append(byPort[p.ports[0]], p)
 		}
 	}
 	for _, same := range byPort {
 		differ := slices.ContainsFunc(same, func(p *process) bool { return !slices.Equal(p.names, same[0].names) })
 		for _, p := range same {
-			p.shared = p.shared || p.guessed && differ
+			p.portShared = p.portShared || p.portGuessed && differ
 		}
 	}
 }

@@ -17,7 +17,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// silences holds notes that are named after their sessions. The keeper of a session writes and deletes its note.
+// This file tracks which processes are overdue with their pings, and ends the sessions on a machine that an operator
+// declares to be off (Expire).
+
+// silences holds notes that are named after their sessions. The session's server writes and deletes its note.
 const silences notes.Topic[silence] = "silence"
 
 // silence informs the other servers that a process is overdue.
@@ -30,27 +33,27 @@ type silence struct {
 // graceTimeout is how late a ping may be, and how long a client may take to reconnect, before it counts as silent.
 const graceTimeout = 5 * time.Second
 
-// quiet returns how long ago the client of a session was last heard from, and whether it is overdue. absent is
-// process.absent. known is false if another server keeps the session.
-func (d *Detector) quiet(id znode.SessionID, absent time.Time) (quiet time.Duration, silent, known bool) {
+// sinceLastHeard returns how long ago the client of a session was last heard from, and whether it is overdue. absent is
+// process.absentSince. known is false if the session belongs to another server.
+func (d *Detector) sinceLastHeard(id znode.SessionID, absent time.Time) (quiet time.Duration, silent, known bool) {
 	switch info, ours := d.o.Sessions.Info(id); {
 	case ours && info.Connected: // a client pings after a third of its timeout
 		return info.Heard, info.Heard > info.Timeout/3+min(graceTimeout, info.Timeout/3), true
 	case ours:
 		return info.Heard, info.Heard > graceTimeout, true
-	case !absent.IsZero(): // its server is gone, which is noticed only after a lease
+	case !absent.IsZero(): // its server is gone, which is noticed only when that server's lease expires
 		return time.Since(absent) + d.o.Sessions.Lease(), time.Since(absent) > graceTimeout, true
 	}
 	return 0, false, false
 }
 
-// absences returns process.absent for each process, by session.
+// absences returns process.absentSince for each process, by session.
 func (d *Detector) absences() map[znode.SessionID]time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := make(map[znode.SessionID]time.Time, len(d.processes))
 	for id, p := range d.processes {
-		all[id] = p.absent
+		all[id] = p.absentSince
 	}
 	return all
 }
@@ -58,7 +61,7 @@ func (d *Detector) absences() map[znode.SessionID]time.Time {
 func (d *Detector) silent() map[znode.SessionID]time.Time {
 	all, notes := map[znode.SessionID]time.Time{}, silences.All(d.o.Board)
 	for id, absent := range d.absences() {
-		quiet, silent, known := d.quiet(id, absent)
+		quiet, silent, known := d.sinceLastHeard(id, absent)
 		if silent {
 			all[id] = time.Now().Add(-quiet)
 		} else if note, noted := notes[id.Hex()]; noted && !known && d.epoch(id) == note.Epoch {
@@ -82,7 +85,7 @@ func (d *Detector) silenceOps() (ops []store.Op) {
 	notes := silences.All(d.o.Board)
 	for id := range d.absences() {
 		note, noted := notes[id.Hex()]
-		switch quiet, silent, ours := d.quiet(id, time.Time{}); {
+		switch quiet, silent, ours := d.sinceLastHeard(id, time.Time{}); {
 		case silent && d.session(id) != nil && (!noted || note.Epoch != d.epoch(id)):
 			ops = append(ops, silences.Put(id.Hex(), silence{id, d.epoch(id), time.Now().Add(-quiet)}))
 		case ours && !silent && noted:
@@ -111,13 +114,14 @@ func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, erro
 	if len(all) == 0 {
 		return nil, fmt.Errorf("no server on %q has a session: use a host of hquorum rs, or its IP address", host)
 	}
-	epochs, heard, objections := make([]int64, len(all)), make([]time.Time, len(all)), make([]error, len(all))
+	epochs, heardAt, objections := make([]int64, len(all)), make([]time.Time, len(all)), make([]error, len(all))
 	var asking supervisor.Group
 	for i, p := range all {
 		epochs[i] = d.epoch(p.id)
 		asking.Go(ctx, func() {
-			if heard[i], objections[i] = d.lastHeard(ctx, &p, answerTimeout); errors.Is(objections[i], errNoKeeper) {
-				heard[i], objections[i] = d.lastHeard(ctx, &p, operatorTimeout)
+			heardAt[i], objections[i] = d.lastHeard(ctx, &p, answerTimeout)
+			if errors.Is(objections[i], errNoSessionServer) {
+				heardAt[i], objections[i] = d.lastHeard(ctx, &p, operatorTimeout)
 			}
 		})
 	}
@@ -128,12 +132,12 @@ func (d *Detector) Expire(ctx context.Context, host, by string) ([]Expired, erro
 	var ended []Expired
 	for i, p := range all {
 		s := session.Session{ID: p.id, Epoch: epochs[i]}
-		if err := d.o.Sessions.EndByOperator(ctx, s, heard[i], by); err != nil {
+		if err := d.o.Sessions.EndByOperator(ctx, s, heardAt[i], by); err != nil {
 			return ended, fmt.Errorf("ended %d of %d sessions, but not that of %s: %w", i, len(all), p.names[0], err)
 		}
 		d.o.Log.Warn().Str("session", p.id.Hex()).Strs("ports", p.names).Str("by", by).
 			Msg("session ends: an operator says that its machine is off")
-		ended = append(ended, Expired{p.id, p.paths, heard[i]})
+		ended = append(ended, Expired{p.id, p.paths, heardAt[i]})
 	}
 	return ended, nil
 }
@@ -155,34 +159,34 @@ func (d *Detector) processesOn(host string) (all []process) {
 	return all
 }
 
-var errNoKeeper = errors.New("the hquorum server that keeps the session does not answer; " +
+var errNoSessionServer = errors.New("the hquorum server that keeps the session does not answer; " +
 	"if it is down, try again in ten seconds")
 
 // lastHeard asks all servers of the quorum when they last heard from p. It returns an error if p may still be alive. A
 // client pings only after a third of its timeout, so until a ping is overdue, p's port must be dead as well.
-func (d *Detector) lastHeard(ctx context.Context, p *process, patience time.Duration) (time.Time, error) {
-	all, err := d.ask(ctx, d.others(), patience, p.id)
+func (d *Detector) lastHeard(ctx context.Context, p *process, timeout time.Duration) (time.Time, error) {
+	all, err := d.ask(ctx, d.otherServers(), timeout, p.id)
 	if err != nil {
 		return time.Time{}, err
 	}
-	all[d.o.Server] = d.testify(ctx, p.id)
-	var keeper testimony
-	lives, knows := false, false
+	all[d.o.Server] = d.buildResponse(ctx, p.id)
+	var latest response
+	alive, knowsPort := false, false
 	for _, t := range all {
-		lives, knows = lives || t.Lives, knows || t.Knows
-		if t.Quiet != nil && (keeper.Quiet == nil || *t.Quiet < *keeper.Quiet) {
-			keeper = t
+		alive, knowsPort = alive || t.Alive, knowsPort || t.KnowsPort
+		if t.SinceLastHeard != nil && (latest.SinceLastHeard == nil || *t.SinceLastHeard < *latest.SinceLastHeard) {
+			latest = t
 		}
 	}
-	if keeper.Quiet == nil {
-		return time.Time{}, fmt.Errorf("%s: %w", p.names[0], errNoKeeper)
+	if latest.SinceLastHeard == nil {
+		return time.Time{}, fmt.Errorf("%s: %w", p.names[0], errNoSessionServer)
 	}
-	quiet := *keeper.Quiet
-	if keeper.Silent || knows && !lives && quiet > graceTimeout {
+	quiet := *latest.SinceLastHeard
+	if latest.Silent || knowsPort && !alive && quiet > graceTimeout {
 		return time.Now().Add(-quiet), nil
 	}
 	sign := ""
-	if lives {
+	if alive {
 		sign = ", and its port answers"
 	}
 	return time.Time{}, fmt.Errorf("%s was last heard from %.0f s ago%s; try again when hquorum status "+

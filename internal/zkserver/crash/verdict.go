@@ -16,6 +16,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file decides whether a suspect process has crashed, by the conditions in the package documentation, and ends its
+// session. If the process comes back, the verdict was a Mistake, and detection is paused for its cluster until an
+// operator resumes it.
+
 const (
 	// probeInterval is the time between two probes of a port that refuses connections. Two refusals are enough if the
 	// client closed its connection cleanly.
@@ -24,7 +28,7 @@ const (
 	minReportInterval = 3 * time.Second
 	// reportTimeout limits a call to Options.LastReport.
 	reportTimeout = 500 * time.Millisecond
-	// retryDelay is the time between two attempts while a witness or the store is unavailable.
+	// retryDelay is the time between two attempts while another server or the store is unavailable.
 	retryDelay = time.Second
 	// maxProbeInterval is the longest time between two probes of a process that seems to be alive.
 	maxProbeInterval = 5 * time.Second
@@ -32,22 +36,22 @@ const (
 	maxNetworkProbes = 16
 )
 
-// suspicion is an unbroken series of failed connections. The zero value means that there is none.
+// suspicion is an unbroken series of failed attempts to connect to a process. The zero value means that there is none.
 type suspicion struct {
-	custody
+	sessionHolder
 	since     time.Time
 	report    report   // the last report that the master had at that time; zero if unknown
-	questions []string // the names of the questions that were put to the keeper
+	questions []string // the names of the questions that were put to the session's server
 	vanished  bool     // a connection has failed without being refused
 }
 
 // continues reports whether s has begun, and the session has not moved since.
-func (s *suspicion) continues(held custody) bool {
-	return !s.since.IsZero() && s.epoch == held.epoch && (held.keeper == "" || held.keeper == s.keeper)
+func (s *suspicion) continues(holder sessionHolder) bool {
+	return !s.since.IsZero() && s.epoch == holder.epoch && (holder.server == "" || holder.server == s.server)
 }
 
-// needsMaster reports whether the verdict must wait until p has missed a report to its master.
-func (s *suspicion) needsMaster(p *process) bool { return s.vanished || !p.disconnect.orderly }
+// needsMissedReport reports whether the verdict must wait until p has missed a report to its master.
+func (s *suspicion) needsMissedReport(p *process) bool { return s.vanished || !p.disconnect.orderly }
 
 // report is the last report of a process to its master. The zero value means that it is unknown.
 type report struct {
@@ -55,27 +59,27 @@ type report struct {
 	interval time.Duration
 }
 
-// patience returns the time within which a live process reports again.
-func (r report) patience() time.Duration { return max(r.interval, minReportInterval) / 10 * 11 }
+// nextDueWithin returns the time within which a live process reports again.
+func (r report) nextDueWithin() time.Duration { return max(r.interval, minReportInterval) / 10 * 11 }
 
-// custody identifies the server that keeps a session.
-type custody struct {
+// sessionHolder identifies a session's server, and the session's epoch.
+type sessionHolder struct {
 	epoch  int64
-	keeper string // the id of another registered server; empty if this server or none keeps the session
+	server string // the id of another registered server; empty if this server or no server has the session
 }
 
-// judge probes a suspect process until it is no longer suspect or its session has ended.
-func (d *Detector) judge(ctx context.Context, p *process) {
+// evaluate probes a suspect process until it is no longer suspect or its session has ended.
+func (d *Detector) evaluate(ctx context.Context, p *process) {
 	defer func() {
 		d.mu.Lock()
-		p.judging = false
+		p.evaluating = false
 		d.mu.Unlock()
 	}()
 	var s suspicion
 	for next := probeInterval; ; {
 		var broken <-chan struct{}
 		if next > probeInterval {
-			broken = p.broken
+			broken = p.idleConnBroke
 		}
 		select {
 		case <-time.After(next):
@@ -83,62 +87,63 @@ func (d *Detector) judge(ctx context.Context, p *process) {
 		case <-ctx.Done():
 			return
 		}
-		now, held, suspect := d.stillSuspect(p)
+		now, holder, suspect := d.stillSuspect(p)
 		if !suspect {
 			return
 		}
 		dead, vanished := d.looksDead(ctx, p)
-		// If the address vanishes during a short wait, the long one starts with a question to the master.
-		if !s.continues(held) || vanished && !s.needsMaster(&now) {
-			s = suspicion{custody: held}
+		// If the address vanishes during the short wait, start over with the long wait, which begins by asking the
+		// master.
+		if !s.continues(holder) || vanished && !s.needsMissedReport(&now) {
+			s = suspicion{sessionHolder: holder}
 		}
 		s.vanished = s.vanished || vanished
 		switch {
 		case !dead:
 			next, s = min(2*next, maxProbeInterval), suspicion{}
-		case d.keeperObjects(p, &s):
+		case d.sessionServerObjects(p, &s):
 			next, s = maxProbeInterval, suspicion{}
-		case d.askKeeper(ctx, p, &s) != nil:
+		case d.askSessionServer(ctx, p, &s) != nil:
 			next, s = probeInterval, suspicion{}
 		case s.since.IsZero():
 			next, s.since = probeInterval, time.Now()
-			if s.needsMaster(&now) {
+			if s.needsMissedReport(&now) {
 				s.report = d.lastReport(ctx, &now)
 			}
-		case s.needsMaster(&now) && time.Since(s.since) < s.report.patience():
-			next = min(retryDelay, s.report.patience()-time.Since(s.since))
-		case s.keeper != "" && len(s.questions) < minQuestions, !d.othersAnswer(ctx, &now):
+		case s.needsMissedReport(&now) && time.Since(s.since) < s.report.nextDueWithin():
+			next = min(retryDelay, s.report.nextDueWithin()-time.Since(s.since))
+		case s.server != "" && len(s.questions) < minQuestions, !d.networkWorks(ctx, &now):
 			next = retryDelay
 		case !s.report.at.IsZero() && d.lastReport(ctx, &now).at.After(s.report.at):
-			d.setClosure(p, closure{}) // the process has outlived it
+			d.setClosedPeriod(p, closedPeriod{}) // the process has outlived the closing of its port
 			next, s = maxProbeInterval, suspicion{}
 		default:
-			next = d.convict(ctx, &now, &s)
+			next = d.declareCrashed(ctx, &now, &s)
 		}
 	}
 }
 
-// stillSuspect returns a copy of p and the custody of its session. p is suspect while it has no connection. It is also
-// suspect while its line is broken and its keeper, which may have died with it, is one that answers questions.
-func (d *Detector) stillSuspect(p *process) (now process, held custody, suspect bool) {
+// stillSuspect returns a copy of p and the holder of its session. p is suspect while it has no connection. It is also
+// suspect while its idle connection is broken and the session's server, which may have died with it, is a voter.
+func (d *Detector) stillSuspect(p *process) (now process, holder sessionHolder, suspect bool) {
 	s := d.session(p.id)
 	if s == nil {
-		return now, held, false
+		return now, holder, false
 	}
 	d.mu.Lock()
 	now, current := *p, d.processes[p.id] == p
 	d.mu.Unlock()
-	held.epoch = s.Epoch
+	holder.epoch = s.Epoch
 	if !d.absentSince(p.id, s, d.o.Replica.Servers()).IsZero() {
-		suspect = !now.absent.IsZero()
-	} else if s.Server != d.o.Server && d.isWitness(s.Server) {
-		held.keeper, suspect = s.Server, now.line == lineBroken
+		suspect = !now.absentSince.IsZero()
+	} else if s.Server != d.o.Server && d.isVoter(s.Server) {
+		holder.server, suspect = s.Server, now.idleConn == idleConnBroken
 	}
-	// For a session that this server does not keep, only the line shows when and how the process died.
-	if _, ours := d.o.Sessions.Info(p.id); !ours && now.line == lineBroken {
-		now.absent, now.disconnect = now.lastAlive, disconnect{}
+	// If the session belongs to another server, only the idle connection shows when and how the process died.
+	if _, ours := d.o.Sessions.Info(p.id); !ours && now.idleConn == idleConnBroken {
+		now.absentSince, now.disconnect = now.lastAliveAt, disconnect{}
 	}
-	return now, held, suspect && current
+	return now, holder, suspect && current
 }
 
 // looksDead reports whether no port of p accepts a connection, and its connections have ended in a way that a firewall
@@ -157,38 +162,38 @@ func (d *Detector) looksDead(ctx context.Context, p *process) (dead, vanished bo
 	if accepts { // the process outlived its connection, so that disconnect is no longer evidence
 		p.disconnect = disconnect{}
 	}
-	unprompted := p.line == lineBroken || p.line == noLine && !p.disconnect.at.IsZero()
+	unprompted := p.idleConn == idleConnBroken || p.idleConn == idleConnNone && !p.disconnect.at.IsZero()
 	if vanished {
-		unprompted = p.closure.covers(p.disconnect)
+		unprompted = p.closedPeriod.covers(p.disconnect)
 	}
-	return !accepts && unprompted && !p.shared && p.direct(), vanished
+	return !accepts && unprompted && !p.portShared && p.direct(), vanished
 }
 
-// othersAnswer reports whether this machine's network still works, that is, whether another connected process accepts a
+// networkWorks reports whether this machine's network still works, that is, whether another connected process accepts a
 // connection. If there is no other process, it returns true only if the client closed its connection cleanly.
-func (d *Detector) othersAnswer(ctx context.Context, judged *process) bool {
-	ports, alone := d.otherPorts(judged)
-	return alone && judged.disconnect.orderly || d.anyAnswers(ctx, ports[:min(len(ports), maxNetworkProbes)])
+func (d *Detector) networkWorks(ctx context.Context, suspect *process) bool {
+	ports, alone := d.otherPorts(suspect)
+	return alone && suspect.disconnect.orderly || d.anyAccepts(ctx, ports[:min(len(ports), maxNetworkProbes)])
 }
 
 // otherPorts returns a port of each other process that is connected. alone is true if there is no other process.
-func (d *Detector) otherPorts(judged *process) (ports []port, alone bool) {
+func (d *Detector) otherPorts(suspect *process) (ports []port, alone bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	alone = true
 	for _, p := range d.processes {
-		if p.ports == nil || slices.Contains(judged.ports, p.ports[0]) {
+		if p.ports == nil || slices.Contains(suspect.ports, p.ports[0]) {
 			continue
 		}
-		if alone = false; p.absent.IsZero() {
+		if alone = false; p.absentSince.IsZero() {
 			ports = append(ports, p.ports[0])
 		}
 	}
 	return ports, alone
 }
 
-// anyAnswers connects to all ports concurrently, and returns true as soon as one accepts.
-func (d *Detector) anyAnswers(ctx context.Context, ports []port) bool {
+// anyAccepts connects to all ports concurrently, and returns true as soon as one accepts.
+func (d *Detector) anyAccepts(ctx context.Context, ports []port) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan error, len(ports))
@@ -210,10 +215,10 @@ func (d *Detector) anyAnswers(ctx context.Context, ports []port) bool {
 
 // lastReport returns when p last reported to its master, or zero if that is unknown.
 func (d *Detector) lastReport(ctx context.Context, p *process) report {
-	return d.lastReportWithin(ctx, reportTimeout, p.paths[0], d.find)
+	return d.lastReportWithin(ctx, reportTimeout, p.paths[0], d.findPort)
 }
 
-func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of znode.Path, find finder) report {
+func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of znode.Path, find portFinder) report {
 	if d.o.LastReport == nil {
 		return report{}
 	}
@@ -228,8 +233,8 @@ func (d *Detector) lastReportWithin(ctx context.Context, limit time.Duration, of
 	return report{at, interval}
 }
 
-// find returns the name and the address of the port of a znode's owner, or empty strings if they are unknown.
-func (d *Detector) find(path znode.Path) (name, address string) {
+// findPort returns the name and the address of the port of a znode's owner, or empty strings if they are unknown.
+func (d *Detector) findPort(path znode.Path) (name, address string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range d.processes {
@@ -240,32 +245,32 @@ func (d *Detector) find(path znode.Path) (name, address string) {
 	return "", ""
 }
 
-// convict ends the session of p, unless another server objects or detection is paused for the cluster. It returns the
-// delay until the next probe.
-func (d *Detector) convict(ctx context.Context, p *process, s *suspicion) (next time.Duration) {
+// declareCrashed ends the session of p, unless another server objects or detection is paused for the cluster. It
+// returns the delay until the next probe.
+func (d *Detector) declareCrashed(ctx context.Context, p *process, s *suspicion) (next time.Duration) {
 	session, epoch := d.session(p.id), s.epoch
 	if session == nil || d.paused(p.cluster) {
 		return maxProbeInterval
 	}
-	others := d.others()
-	delete(others, s.keeper) // the keeper has already had its time to answer
-	heard, err := d.ask(ctx, others, answerTimeout, p.id, verdictOn(p, session))
-	if err != nil || !d.keeperYields(ctx, p, s) || d.failed() {
+	others := d.otherServers()
+	delete(others, s.server) // the session's server has already had its time to answer
+	responses, err := d.ask(ctx, others, answerTimeout, p.id, verdictOn(p, session))
+	if err != nil || !d.mayEndSession(ctx, p, s) || d.failed() {
 		return retryDelay
 	}
-	for server, t := range heard {
+	for server, t := range responses {
 		if t.Proxied {
 			d.o.Log.Info().Str("session", p.id.Hex()).Str("witness", server).Strs("ports", p.names).
 				Msg("a server looks crashed from here, but another member has seen a proxy answer for it")
 			return maxProbeInterval
 		}
-		if t.Lives || s.vanished && t.LineOpen {
+		if t.Alive || s.vanished && t.IdleConnOpen {
 			d.o.Log.Info().Str("session", p.id.Hex()).Str("witness", server).Strs("ports", p.names).
 				Msg("a server looks crashed from here, but another member still reaches it")
 			return maxProbeInterval
 		}
 	}
-	d.o.Sessions.EndCrashed(p.id, epoch, p.absent)
+	d.o.Sessions.EndCrashed(p.id, epoch, p.absentSince)
 	return retryDelay
 }
 
@@ -300,8 +305,8 @@ func verdictOn(p *process, s *record.Session) store.Op {
 }
 
 func (d *Detector) returned(id znode.SessionID, password []byte) {
-	v, judged := verdicts.Get(d.o.Board, id.Hex())
-	if sum := sha256.Sum256(password); !judged || !bytes.Equal(sum[:], v.Password) {
+	v, suspect := verdicts.Get(d.o.Board, id.Hex())
+	if sum := sha256.Sum256(password); !suspect || !bytes.Equal(sum[:], v.Password) {
 		return
 	}
 	if _, known := d.Mistake(id); known || !d.endedAsCrashed(id) {
@@ -310,7 +315,7 @@ func (d *Detector) returned(id znode.SessionID, password []byte) {
 	d.o.Log.Error().Str("session", id.Hex()).Str("port", v.Port).Str("cluster", string(v.Cluster)).
 		Str("hint", "find the proxy or firewall between them, then run: hquorum crash-detection resume").
 		Msg("a server that was declared crashed came back: crash detection is paused for its cluster")
-	d.postSoon(mistakes.Put(id.Hex(), Mistake{Session: id, Cluster: v.Cluster, Port: v.Port, Returned: time.Now()}))
+	d.queueNote(mistakes.Put(id.Hex(), Mistake{Session: id, Cluster: v.Cluster, Port: v.Port, Returned: time.Now()}))
 }
 
 // endedAsCrashed reports whether a verdict was carried out.
@@ -343,9 +348,9 @@ func (d *Detector) paused(cluster znode.Path) bool {
 // Resume resumes detection for a cluster, or for all clusters if cluster is empty. by names the operator, and must not
 // be empty. Resume returns the mistakes that had paused detection.
 func (d *Detector) Resume(ctx context.Context, cluster znode.Path, by string) ([]Mistake, error) {
-	settled := slices.DeleteFunc(d.Mistakes(), func(m Mistake) bool { return cluster != "" && m.Cluster != cluster })
+	resumed := slices.DeleteFunc(d.Mistakes(), func(m Mistake) bool { return cluster != "" && m.Cluster != cluster })
 	var notes []store.Op
-	for _, m := range settled {
+	for _, m := range resumed {
 		m.ResumedBy = by
 		notes = append(notes, mistakes.Put(m.Session.Hex(), m))
 	}
@@ -353,5 +358,5 @@ func (d *Detector) Resume(ctx context.Context, cluster znode.Path, by string) ([
 		return nil, err
 	}
 	d.o.Log.Warn().Str("by", by).Str("cluster", string(cluster)).Msg("crash detection is resumed")
-	return settled, d.o.Replica.CatchUp(ctx, d.o.Store)
+	return resumed, d.o.Replica.CatchUp(ctx, d.o.Store)
 }
