@@ -21,16 +21,19 @@ import (
 type applier struct {
 	c *Committer
 
-	mu      sync.Mutex
-	sent    []*batch         // batches whose outcome is not yet known, in order
-	ownRevs []store.Revision // revisions that the replica has, but Watch has not yet delivered
+	// mu guards the fields below. It is held while the replica changes, so it is taken before the replica's lock.
+	mu   sync.Mutex
+	sent []*batch // batches whose outcome is not yet known, oldest first
+	// ownRevs holds the revisions that were applied when Commit returned, oldest first, so that apply can skip them
+	// when Watch delivers them.
+	ownRevs []store.Revision
 
 	// forwarded holds, by number, the writes that were forwarded to the writer and have not yet appeared in the log.
 	// The writer may perform them until its term ends, even if nobody waits for them any more.
-	forwarded map[uint64]*Write
-	number    uint64 // the number of the last forwarded write
-	term      znode.Zxid
-	completed int // the total number of forwarded writes that have appeared in the log
+	forwarded  map[uint64]*Write
+	lastNumber uint64     // the number of the last forwarded write; never reused, even in a new term
+	term       znode.Zxid // the term in which all writes in forwarded were sent
+	completed  int        // the total number of forwarded writes that have appeared in the log
 }
 
 // track registers a batch that is about to be sent.
@@ -67,8 +70,8 @@ func (a *applier) applyCommitted(b *batch, rev store.Revision) {
 	b.applied = true
 }
 
-// journaled applies a batch whose record is in the journal, and answers its writes.
-func (a *applier) journaled(b *batch) {
+// applyJournaled applies a batch whose record is in the journal, and answers its writes.
+func (a *applier) applyJournaled(b *batch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.applyOwn(b, store.Change{}, &b.record)
@@ -205,7 +208,9 @@ func (a *applier) recordOf(change store.Change) (*record.Record, error) {
 			continue
 		}
 		for _, b := range a.sent {
-			if slices.ContainsFunc(b.txn.Ops, func(op store.Op) bool { return op.Key == e.Key && bytes.Equal(op.Value, e.Value) }) {
+			if slices.ContainsFunc(b.txn.Ops, func(op store.Op) bool {
+				return op.Key == e.Key && bytes.Equal(op.Value, e.Value)
+			}) {
 				return &b.record, nil
 			}
 		}
@@ -239,7 +244,7 @@ func (a *applier) answer(rec *record.Record) replica.Answer {
 // answerFunc returns a function that answers the writes of b. Each write is answered after its transaction, and a write
 // that changed nothing after the preceding transaction. zxid is the last zxid before b.
 func (a *applier) answerFunc(b *batch, zxid znode.Zxid) replica.Answer {
-	b.answered = time.Now()
+	b.answeredAt = time.Now()
 	next := 0
 	return func(i int, nodes []*tree.Node) {
 		if i >= 0 {
@@ -283,9 +288,9 @@ func (a *applier) forward(writes []*Write) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, w := range writes {
-		a.number++
-		w.forwarded, w.Request.ForwardedBy = a.term, record.Forwarder{Server: a.c.id, Number: a.number}
-		a.forwarded[a.number] = w
+		a.lastNumber++
+		w.forwardedInTerm, w.Request.ForwardedBy = a.term, record.Forwarder{Server: a.c.id, Number: a.lastNumber}
+		a.forwarded[a.lastNumber] = w
 	}
 }
 
@@ -306,5 +311,7 @@ func (a *applier) unanswered() []*Write {
 }
 
 func (a *applier) sortedForwarded() []*Write {
-	return slices.SortedFunc(maps.Values(a.forwarded), func(v, w *Write) int { return cmp.Compare(v.Request.ForwardedBy.Number, w.Request.ForwardedBy.Number) })
+	return slices.SortedFunc(maps.Values(a.forwarded), func(v, w *Write) int {
+		return cmp.Compare(v.Request.ForwardedBy.Number, w.Request.ForwardedBy.Number)
+	})
 }

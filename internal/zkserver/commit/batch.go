@@ -11,9 +11,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file turns waiting writes into a batch: it plans them against the replica and the batches in flight, and builds
+// the record and the transaction that stores it.
+
 // batch is a record on its way to the log, together with the writes that it answers.
 type batch struct {
-	planned
+	batchPlan
 	full bool
 
 	head     record.Head    // the head of the previous record
@@ -26,21 +29,21 @@ type batch struct {
 	// record.
 	record     record.Record
 	checkpoint bool // carries a page, or deletes obsolete keys
-	last       bool // no server may write after this record; see Leave
+	isFinal    bool // no server may write after this record; see Leave
 	journal    bool // after this record, record.MetaKey names the journal
 	transfer   bool // copies records from the journal to the store, and answers no writes
 	early      bool // was sent before its predecessor was stored
 	txn        store.Txn
-	sent       time.Time
+	sentAt     time.Time
 	replied    chan reply // capacity 1
 
 	// These are guarded by applier.mu.
-	applied  bool      // the replica has the record, and the writes are answered
-	answered time.Time // when the answers began
+	applied    bool      // the replica has the record, and the writes are answered
+	answeredAt time.Time // when the answers began
 }
 
-// planned holds writes and the results of planning them.
-type planned struct {
+// batchPlan holds writes and the results of planning them.
+type batchPlan struct {
 	tree    *tree.Batch // nil until planning begins
 	writes  []*Write
 	results []tree.Result
@@ -108,7 +111,7 @@ func (c *Committer) setView(b *batch, v *replica.View) {
 		return
 	}
 	b.head, b.rev = v.Head()
-	endsTerm := c.endsTerm
+	endsTerm := c.mustEndTerm
 	for _, earlier := range c.flights {
 		b.head, endsTerm = earlier.record.Head, endsTerm && !earlier.beginsTerm // sendNext sets b.rev
 	}
@@ -124,18 +127,20 @@ func (c *Committer) setView(b *batch, v *replica.View) {
 // firstOfTerm returns the zxid with which a term begins after last.
 //
 // If the store was restored, the term must not reuse the zxids of the lost writes, or no server could recognise the
-// clients that have seen them. Usually the clock sees to that. While zxids are ahead of it, a server's first term skips
-// a random number of them instead: at most as many as the clock adds in a minute.
+// clients that have seen them. Usually that holds because a term's first zxid is derived from the clock. While zxids
+// are ahead of the clock, a server's first term skips a random number of them instead: at most as many as the clock
+// adds in a minute.
 func (c *Committer) firstOfTerm(last znode.Zxid) znode.Zxid {
 	const second = 1 << replica.ZxidTimeShift
 	now := time.Now()
-	if c.number == 0 && last >= replica.NextZxid(0, now)+second {
+	if c.lastNumber == 0 && last >= replica.NextZxid(0, now)+second {
 		last += znode.Zxid(second + c.random.Int64N(59*second))
 	}
 	return replica.NextZxid(last, now)
 }
 
-// reservedOps is the number of ops in a transaction that are not available for tree.Batch.Offices.
+// reservedOps is the number of ops in a transaction that are not available for the keys of active masters and region
+// servers (tree.Batch.Offices).
 const reservedOps = replica.MinCheckpointOps + 10
 
 // fullRecordBytes is the size at which a record takes no more writes, so that even a slow store answers regularly.
@@ -149,7 +154,7 @@ func (c *Committer) initPlan(b *batch, v tree.View, first znode.Zxid) {
 		old.tree.Reset(v, first)
 		clear(old.writes)
 		clear(old.results)
-		b.planned = planned{old.tree, old.writes[:0], old.results[:0]}
+		b.batchPlan = batchPlan{old.tree, old.writes[:0], old.results[:0]}
 		return
 	}
 	limits := c.o.Store.Limits()
@@ -176,10 +181,10 @@ func (c *Committer) buildRecord(b *batch) bool {
 	if len(txns) == 0 {
 		return false
 	}
-	c.number++
+	c.lastNumber++
 	b.record = record.Record{
 		Head: record.Head{
-			Zxid: b.tree.Next() - 1, Term: b.term, Number: c.number,
+			Zxid: b.tree.Next() - 1, Term: b.term, Number: c.lastNumber,
 			Writer: record.Writer{ID: c.id, Address: c.o.Address},
 		},
 		Before: b.head.Zxid, Txns: txns,
@@ -202,11 +207,11 @@ func (c *Committer) buildTxn(b *batch) {
 		}
 	}
 	c.servedTurns = nil
-	if b.last = c.leaving.Load(); b.last {
+	if b.isFinal = c.leaving.Load(); b.isFinal {
 		source := record.CopySource{Since: time.Now().UnixMilli()}
 		b.txn.Ops = append(b.txn.Ops, store.Op{Key: record.SourceKey, Value: source.Append(nil)})
 	}
-	if b.journal = !b.last && c.useJournal(); b.journal != c.journal.registered {
+	if b.journal = !b.isFinal && c.useJournal(); b.journal != c.journal.registered {
 		meta := record.FormatMeta()
 		if b.journal {
 			meta = record.JournalMeta(c.journal.id)

@@ -39,7 +39,7 @@ type Options struct {
 	Journal store.Journal
 	// Timeout is how long a write waits for its outcome. The default is 10 s.
 	Timeout time.Duration
-	// Slack, if set, returns by how much slow disks extend that.
+	// Slack, if set, returns the time that is added to Timeout because the disks are slow.
 	Slack Gauge
 	// MaxBatch limits the number of requests in a batch. The default is 1000. It also limits how long planning, at a
 	// few microseconds per request, blocks changes to the replica.
@@ -83,48 +83,71 @@ type Committed struct {
 
 // Committer performs all writes of a server. While that server is the writer, it also performs those of the others.
 type Committer struct {
-	o              Options
-	id             string // unique to this Committer
-	queue          *queue
-	outbox         chan proposal
-	applier        applier
-	blocked        blocked
-	counts         counts
-	linked         atomic.Bool  // connected to the writer
-	announcing     atomic.Bool  // an announcement to the writer is pending; see Announce
-	leaving        atomic.Bool  // the next record must be the last one; see Leave
-	takingOver     atomic.Bool  // this server must write the next record itself; see TakeOver
-	bypasses       atomic.Int32 // while it is above 0, writes bypass the journal
+	// These fields do not change after New, or have their own synchronization.
+	o       Options
+	id      string        // unique to this Committer
+	queue   *queue        // from Submit to the run goroutine
+	outbox  chan proposal // from the run goroutine to the commitAll goroutines; run closes it
+	applier applier
+	blocked blockedSessions
+	counts  counts
+
+	// The run goroutine writes these, and any goroutine may read them.
+	linked         atomic.Bool  // this server is connected to the writer
 	appendingSince atomic.Int64 // when the running Journal.Append began, in Unix nanoseconds, or 0
 
-	etcd atomic.Pointer[gauges] // see FollowEtcd
+	// Other goroutines use these to influence the run goroutine.
+	announcing atomic.Bool  // an announcement to the writer is pending; see Announce
+	leaving    atomic.Bool  // the next record must be the last one; see Leave
+	takingOver atomic.Bool  // this server must write the next record itself; see TakeOver
+	bypasses   atomic.Int32 // while it is above 0, writes bypass the journal; a failed append raises it for good
 
-	ctx     context.Context
+	etcd atomic.Pointer[etcdGauges] // never nil; see FollowEtcd
+
+	ctx     context.Context // ends at Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	// Only the run goroutine uses the remaining fields.
-	waiting        []*Write // taken from the queue and not yet answered; those in flight come first
-	inFlight       int      // how many of the waiting writes are in flight
-	flights        []*batch // the batches in flight, oldest first
-	next           *batch   // is being planned on top of them, or nil
-	proposed       int      // how many of them have been proposed since the last early failure
-	batchLimit     int      // the maximum number of writes in the next batch
-	number         uint64   // the number of the last record that this Committer built
-	conflicts      int      // consecutive conflicts
-	servedTurns    []string // servers that have had their turn; the next record deletes their keys
-	avoided        avoided
-	sameAddress    bool      // another server has this server's address, and that was logged
-	endsTerm       bool      // a relayed write failed, which its sender can only learn from a new term
-	preferredSince time.Time // since when Options.ShouldWrite has been true, or zero
-	pace           pace
-	regulars       regulars
-	stall          stall
-	journal        journal
-	progress       progress
-	random         *mathrand.Rand
-	spare          []planned    // memory of answered batches, for reuse
-	paths          []znode.Path // scratch space for prefetch
+	// Only the run goroutine uses the remaining fields. The invariants hold whenever it waits.
+
+	// waiting holds the writes that were taken from the queue, in the order of Submit. A write that has timed out may
+	// still be here, marked as answered. Forwarded writes are in applier.forwarded instead.
+	waiting []*Write
+	// inFlight is the number of writes in flights. They are waiting[:inFlight], in the same order.
+	inFlight int
+	// flights holds the batches that were sent and whose replies are not yet handled, oldest first. Each is planned on
+	// top of the one before it, and can be stored only after that one. It is empty while writes are being forwarded.
+	flights []*batch
+	// proposed is how many of the flights, counted from the oldest, have a current proposal. When an early batch fails,
+	// it drops to 0, so that all are proposed again. Invariant: proposed <= len(flights) <= maxFlights.
+	proposed int
+	// next is the batch that is being planned on top of flights, or nil. Its writes follow theirs in waiting. It is
+	// valid only during awaitFlights.
+	next *batch
+	// batchLimit is the maximum number of writes in the next batch. It is Options.MaxBatch, except between the store
+	// rejecting a batch as too large and the next batch completing.
+	batchLimit int
+	// lastNumber is the Head.Number of the last record that this Committer built, whether or not it was stored. It only
+	// grows, so no record.Head is used twice.
+	lastNumber uint64
+	// mustEndTerm means that a write that another server forwarded has failed. Its sender learns of that only from a
+	// new term, so the next record begins one. The flag is cleared when that record is stored.
+	mustEndTerm bool
+
+	conflicts         int       // the number of conflicts since the last completed batch
+	servedTurns       []string  // servers that have had their turn; the next record deletes their keys
+	sameAddressLogged bool      // the warning that another server has this server's address was logged
+	preferredSince    time.Time // since when Options.ShouldWrite has been true, or zero
+
+	avoided      avoidedWriter
+	pace         pace
+	busySessions busySessions
+	stall        stallDetector
+	journal      journalState
+	progress     progress
+	random       *mathrand.Rand
+	spare        []batchPlan  // memory of answered batches, for reuse
+	paths        []znode.Path // scratch space for prefetch
 }
 
 // New starts a Committer. The replica must be loaded before the first Submit.
@@ -132,7 +155,7 @@ func New(o Options) *Committer {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	o.MaxBatch = cmp.Or(o.MaxBatch, defaultMaxBatch)
 	if o.Slack == nil {
-		o.Slack = unknown
+		o.Slack = unknownDuration
 	}
 	if o.Flush == nil {
 		o.Flush = func() {}
@@ -140,8 +163,8 @@ func New(o Options) *Committer {
 	if o.Diverged == nil {
 		o.Diverged = func(error) {}
 	}
-	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), batchLimit: o.MaxBatch, regulars: regulars{}}
-	c.FollowEtcd(unknown, unknown)
+	c := &Committer{o: o, id: rand.Text(), queue: newQueue(), batchLimit: o.MaxBatch, busySessions: busySessions{}}
+	c.FollowEtcd(unknownDuration, unknownDuration)
 	c.outbox = make(chan proposal, 2*maxFlights) // batches that were given up may still be in it
 	var seed [32]byte
 	_, _ = rand.Read(seed[:]) // never fails, and is deterministic in the simulation
@@ -161,7 +184,7 @@ func (c *Committer) ID() string { return c.id }
 // Submit queues w, and blocks while the queue is full. If it returns an error, ErrClosed or ctx's, then w was not
 // queued and w.Done will not be called.
 func (c *Committer) Submit(ctx context.Context, w *Write) error {
-	w.since = time.Now()
+	w.submittedAt = time.Now()
 	return c.queue.put(ctx, w)
 }
 
@@ -181,7 +204,7 @@ func (c *Committer) Ask(ctx context.Context, r tree.Request, onDone func(Outcome
 	done := make(chan Outcome, 1)
 	w := &Write{Request: r, Done: func(o Outcome) { onDone(o); done <- o }}
 	if _, resumes := r.Op.(tree.MoveSession); resumes && r.Session == 0 {
-		w.wanted = ctx // later it would take the session from the client's next connection
+		w.callerCtx = ctx // if it ran later, it would take the session away from the client's next connection
 	}
 	if err := c.Submit(ctx, w); err != nil {
 		return Outcome{Err: err}
@@ -249,21 +272,22 @@ func (c *Committer) Leave(ctx context.Context) error {
 // the difference between the members' disks.
 const flushesPerWrite = 3
 
-// Gauge returns a usual duration, or 0 if it is unknown. It must return quickly.
+// Gauge returns the typical value of a measured duration, or 0 if it is unknown. It must return quickly.
 type Gauge = func() time.Duration
 
-// FollowEtcd tells the Committer that the store is an etcd on this machine. flush is how long its disk takes, and
-// distance its round trip to a majority of the members.
-func (c *Committer) FollowEtcd(flush, distance Gauge) { c.etcd.Store(&gauges{flush, distance}) }
+// FollowEtcd supplies measurements of an etcd on this machine. flush is how long its disk takes to sync, and distance
+// is its round-trip time to a majority of the members.
+func (c *Committer) FollowEtcd(flush, distance Gauge) { c.etcd.Store(&etcdGauges{flush, distance}) }
 
-type gauges struct{ flush, distance Gauge }
+type etcdGauges struct{ flush, distance Gauge }
 
-func unknown() time.Duration { return 0 }
+func unknownDuration() time.Duration { return 0 }
 
-// Slack returns by how much slow disks now extend a wait for the store.
+// Slack returns the time that is currently added to a wait for the store because the disks are slow.
 func (c *Committer) Slack() time.Duration { return c.o.Slack() }
 
-// stretch lengthens a timeout to what a write takes on this server's disk. Each repetition would cost another flush.
-func (c *Committer) stretch(timeout time.Duration) time.Duration {
+// stretchTimeout raises a timeout to the time that a write takes on this server's disk, because each retry would cost
+// another flush.
+func (c *Committer) stretchTimeout(timeout time.Duration) time.Duration {
 	return min(max(timeout, flushesPerWrite*c.etcd.Load().flush()), timeouts.Silence/2)
 }

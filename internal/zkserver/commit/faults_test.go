@@ -21,7 +21,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// faults is a hook whose fault for commits can be set.
+// faults is a memstore hook that injects a settable fault into commits.
 type faults struct {
 	commit atomic.Pointer[memstore.Fault]
 }
@@ -33,12 +33,15 @@ func (f *faults) hook(c memstore.Call) memstore.Fault {
 	return memstore.Fault{}
 }
 
-// However the store's answer is lost, the write is done once, and its client is told so.
-func TestTrueAnswers(t *testing.T) {
+// However the store's answer is lost, the write is performed once, and its client gets the right result.
+func TestWriteIsDoneOnceHoweverTheReplyIsLost(t *testing.T) {
 	for name, fault := range map[string]memstore.Fault{
-		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "unavailable": {Outcome: memstore.Unavailable},
-		"applied later": {Outcome: memstore.Late, Delay: 5 * time.Millisecond}, "applied much later": {Outcome: memstore.Late, Delay: 500 * time.Millisecond},
-		"hanging": {Before: time.Minute},
+		"not applied":        {Outcome: memstore.LostRequest},
+		"applied":            {Outcome: memstore.LostAnswer},
+		"unavailable":        {Outcome: memstore.Unavailable},
+		"applied later":      {Outcome: memstore.Late, Delay: 5 * time.Millisecond},
+		"applied much later": {Outcome: memstore.Late, Delay: 500 * time.Millisecond},
+		"hanging":            {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -48,7 +51,11 @@ func TestTrueAnswers(t *testing.T) {
 				s := start(t, server.Open("", f.hook), commit.Options{Timeout: 4 * time.Second})
 				ann := s.open(1)
 				f.commit.Store(&fault)
-				replies := []*reply{s.submitFor(ann, "", sequential("/a")), s.submitFor(ann, "", tree.Delete{Path: "/none", Version: -1}), s.submitFor(ann, "", sequential("/a"))}
+				replies := []*reply{
+					s.submitFor(ann, "", sequential("/a")),
+					s.submitFor(ann, "", tree.Delete{Path: "/none", Version: -1}),
+					s.submitFor(ann, "", sequential("/a")),
+				}
 				synctest.Wait()
 				f.commit.Store(nil)
 				pass(3 * time.Second)
@@ -58,7 +65,8 @@ func TestTrueAnswers(t *testing.T) {
 					}
 				}
 				pass(2 * time.Minute)
-				if found := paths(t, server, "/"); len(found) != 3 || found["/a0000000000"] == nil || found["/a0000000001"] == nil {
+				if found := paths(t, server, "/"); len(found) != 3 || found["/a0000000000"] == nil ||
+					found["/a0000000001"] == nil {
 					t.Errorf("found %v", found)
 				}
 				if s.Blocked(ann.id) {
@@ -69,9 +77,9 @@ func TestTrueAnswers(t *testing.T) {
 	}
 }
 
-// A write that gets no answer in time takes the later ones of its session with it, until
-// the session is moved, and whatever becomes of it later is fenced then.
-func TestUnansweredWriteCutsTheSession(t *testing.T) {
+// After a write gets no answer in time, the later writes of its session are rejected until the session is moved. The
+// move also fences the unanswered write, which can no longer take effect.
+func TestUnansweredWriteBlocksTheSession(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault memstore.Fault
 		full  bool
@@ -90,7 +98,8 @@ func TestUnansweredWriteCutsTheSession(t *testing.T) {
 				seed(t, server)
 				f := &faults{}
 				s := start(t, server.Open("", func(call memstore.Call) memstore.Fault {
-					if call.Method == memstore.Emit && f.commit.Load() != nil { // or that would tell
+					// Otherwise the watch would reveal the outcome.
+					if call.Method == memstore.Emit && f.commit.Load() != nil {
 						return memstore.Fault{Outcome: memstore.Unavailable}
 					}
 					return f.hook(call)
@@ -137,13 +146,16 @@ func TestUnansweredWriteCutsTheSession(t *testing.T) {
 				}
 				pass(2 * time.Minute)
 				later := paths(t, server, "/")
-				for p, want := range map[znode.Path]bool{"/behind": false, "/late": false, "/other": true, "/again": true} {
+				for p, want := range map[znode.Path]bool{
+					"/behind": false, "/late": false, "/other": true, "/again": true,
+				} {
 					if later[p] != nil != want {
 						t.Errorf("%s exists: %v, want %v", p, !want, want)
 					}
 				}
 				if found["/lost"] != nil != (later["/lost"] != nil) || c.applied && found["/lost"] == nil {
-					t.Errorf("/lost existed when the session was moved: %v, and now: %v", found["/lost"] != nil, later["/lost"] != nil)
+					t.Errorf("/lost existed when the session was moved: %v, and now: %v", found["/lost"] != nil,
+						later["/lost"] != nil)
 				}
 				for _, r := range []*reply{lost, behind, late, other} {
 					if r.times != 1 {
@@ -155,7 +167,7 @@ func TestUnansweredWriteCutsTheSession(t *testing.T) {
 	}
 }
 
-func TestShortOutageIsSatOut(t *testing.T) {
+func TestWriteSurvivesAShortOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
@@ -171,23 +183,23 @@ func TestShortOutageIsSatOut(t *testing.T) {
 	})
 }
 
-// A server whose writes stand still says so when they have waited for the timeout.
-func TestStandstillIsSaid(t *testing.T) {
+// A server logs writes that have waited for the whole timeout.
+func TestTimedOutWritesAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		f, said := &faults{}, &bytes.Buffer{}
-		s := start(t, server.Open("", f.hook), commit.Options{Timeout: 4 * time.Second, Log: zerolog.New(said)})
+		f, logged := &faults{}, &bytes.Buffer{}
+		s := start(t, server.Open("", f.hook), commit.Options{Timeout: 4 * time.Second, Log: zerolog.New(logged)})
 		f.commit.Store(&memstore.Fault{Before: time.Hour})
 		r := s.submit("", create("/a"))
 		pass(5 * time.Second)
-		if !errors.Is(r.Err, store.ErrUnknown) || !strings.Contains(said.String(), `"writes":1`) {
-			t.Errorf("%+v, %s", r, said)
+		if !errors.Is(r.Err, store.ErrUnknown) || !strings.Contains(logged.String(), `"writes":1`) {
+			t.Errorf("%+v, %s", r, logged)
 		}
 	})
 }
 
-// The loss of an answer that only confirms an error leaves nothing in doubt.
+// If the store's reply to a batch that only confirms an error is lost, the batch is sent again.
 func TestLostConfirmationIsAskedForAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f := startFaulty(t)
@@ -217,7 +229,7 @@ func TestOnlyATakeOverIsSentAgainSoon(t *testing.T) {
 	})
 }
 
-// Who is slower than another one that writes all the time gets its turn.
+// A slow server gets a turn, although a faster one writes all the time.
 func TestSlowWriterGetsItsTurn(t *testing.T) {
 	slowWriterGetsItsTurn(t, time.Millisecond, 20*time.Millisecond, time.Second)
 	slowWriterGetsItsTurn(t, 100*time.Millisecond, 300*time.Millisecond, 5*time.Second)
@@ -248,7 +260,8 @@ func slowWriterGetsItsTurn(t *testing.T, fastCommit, slowCommit, limit time.Dura
 		}
 		for range 20 {
 			began := time.Now()
-			if out := slow.do(tree.SetData{Path: "/zookeeper/quota", Version: -1}); out.Err != nil || out.Result.Err != nil {
+			if out := slow.do(tree.SetData{Path: "/zookeeper/quota", Version: -1}); out.Err != nil ||
+				out.Result.Err != nil {
 				t.Errorf("%+v", out)
 			}
 			if took := time.Since(began); took > limit {
@@ -267,25 +280,25 @@ func slowWriterGetsItsTurn(t *testing.T, fastCommit, slowCommit, limit time.Dura
 	})
 }
 
-// The stream breaks and what it missed is compacted: what was committed
-// meanwhile is answered when the tree has been loaded again.
+// The watch breaks, and the changes that it missed are compacted. A write that was committed in the meantime is
+// answered once the tree is reloaded.
 func TestReloadAnswersWhatWasCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		var deaf atomic.Bool
+		var disconnected atomic.Bool
 		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
-			if (c.Method == memstore.Emit || c.Method == memstore.Load) && deaf.Load() {
+			if (c.Method == memstore.Emit || c.Method == memstore.Load) && disconnected.Load() {
 				return memstore.Fault{Outcome: memstore.Unavailable}
 			}
 			return memstore.Fault{}
 		}), commit.Options{})
 		other := start(t, server.Open("", nil), commit.Options{})
-		deaf.Store(true)
+		disconnected.Store(true)
 		if out := other.do(create("/zookeeper/b")); out.Err != nil {
 			t.Fatal(out.Err)
 		}
-		r := s.submit("a", create("/a")) // which goes behind it
+		r := s.submit("a", create("/a")) // which is ordered after it
 		pass(time.Second)
 		select {
 		case <-r.done:
@@ -293,7 +306,7 @@ func TestReloadAnswersWhatWasCommitted(t *testing.T) {
 		default:
 		}
 		server.Compact(server.Revision())
-		deaf.Store(false)
+		disconnected.Store(false)
 		pass(time.Second)
 		if r.times != 1 || r.Err != nil || r.Result.Err != nil {
 			t.Errorf("%+v", r)
@@ -301,7 +314,7 @@ func TestReloadAnswersWhatWasCommitted(t *testing.T) {
 	})
 }
 
-func TestClose(t *testing.T) {
+func TestCloseEndsEveryWriteOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
@@ -377,7 +390,7 @@ func TestWriteOutlastsAChangeOfWriterOnASlowStore(t *testing.T) {
 	})
 }
 
-// startFaulty starts a shim on a store of its own, and returns that store's faults.
+// startFaulty starts a server on a store of its own, and returns that store's faults.
 func startFaulty(t *testing.T) (*shim, *faults) {
 	t.Helper()
 	server, f := memstore.NewServer(memstore.Options{}), &faults{}

@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file forwards writes to the writer, and decides when this server takes over instead: when the writer is
+// unreachable or has stalled, or when this server is better placed.
+
 // Relay connects to the other servers that share the store.
 type Relay interface {
 	// Dial connects the Committer whose ID is from to the writer named in to. It fails if a different server answers,
@@ -45,8 +48,8 @@ const (
 // usesRelay reports whether the Committer can forward writes to other servers, and they to it.
 func (c *Committer) usesRelay() bool { return c.o.Relay != nil && c.o.Address != "" }
 
-// leads reports whether this server is better placed to be the writer than any other.
-func (c *Committer) leads() bool { return c.o.ShouldWrite != nil && c.o.ShouldWrite() }
+// isPreferredWriter reports whether this server is better placed to be the writer than any other.
+func (c *Committer) isPreferredWriter() bool { return c.o.ShouldWrite != nil && c.o.ShouldWrite() }
 
 // Head returns the head of the last record, and whether this server wrote it.
 func (c *Committer) Head() (h record.Head, me bool) {
@@ -57,11 +60,11 @@ func (c *Committer) Head() (h record.Head, me bool) {
 // Announce notifies the writer that this server serves clients. It reports whether this server's role is settled: it is
 // the writer, or is connected to the writer and does not intend to take over. Otherwise its next write settles the
 // role.
-func (c *Committer) Announce() (placed bool) {
+func (c *Committer) Announce() (settled bool) {
 	if _, me := c.Head(); me {
 		return true
 	}
-	if !c.linked.Load() || c.leads() {
+	if !c.linked.Load() || c.isPreferredWriter() {
 		return false
 	}
 	c.announcing.Store(true)
@@ -77,15 +80,17 @@ func (c *Committer) forwardTo() (record.Head, bool) {
 		return record.Head{}, false
 	}
 	h, me := c.Head()
-	if !me && c.number > 0 && h.Writer.Address == c.o.Address && !c.sameAddress {
-		c.sameAddress = true
+	if !me && c.lastNumber > 0 && h.Writer.Address == c.o.Address && !c.sameAddressLogged {
+		c.sameAddressLogged = true
 		c.o.Log.Warn().Str("address", c.o.Address).Str("hint", "give each server a --relay-advertise of its own").
 			Msg("another server has the same address as this one, so each writes to the store itself")
 	}
 	if me || h.Writer.Address == "" || c.avoided.covers(h) || c.shouldTakeOver() {
 		return h, false
 	}
-	return h, !slices.ContainsFunc(c.waiting, func(w *Write) bool { return w.forwarded == h.Term && !w.answered.Load() })
+	return h, !slices.ContainsFunc(c.waiting, func(w *Write) bool {
+		return w.forwardedInTerm == h.Term && !w.answered.Load()
+	})
 }
 
 // errSameAddress means that the writer is this server's own process from before a restart, or another server with the
@@ -110,7 +115,7 @@ func (c *Committer) forward(to record.Head) {
 		}
 		return
 	}
-	c.avoided = avoided{}
+	c.avoided = avoidedWriter{}
 	c.linked.Store(true)
 	defer c.linked.Store(false)
 	c.applier.startTerm(to.Term)
@@ -140,7 +145,7 @@ func (c *Committer) logUnreachable(to record.Head, err error) {
 func (c *Committer) forwardOver(link Link, to record.Head) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
-	c.stall = stall{progress: time.Now()}
+	c.stall = stallDetector{progressAt: time.Now()}
 	for {
 		open := c.takeWaiting(1)
 		taken := len(c.waiting)
@@ -186,7 +191,7 @@ func (c *Committer) shouldTakeOver() bool {
 	switch {
 	case c.leaving.Load(), c.takingOver.Load():
 		return true
-	case !c.leads():
+	case !c.isPreferredWriter():
 		c.preferredSince = time.Time{}
 	case c.preferredSince.IsZero():
 		c.preferredSince = time.Now()
@@ -199,35 +204,35 @@ func (c *Committer) shouldTakeOver() bool {
 // errStalled means that the writer cannot reach the store, or makes no progress for another reason.
 var errStalled = fmt.Errorf("%w: the store answers, but the writer does not", store.ErrUnavailable)
 
-// stall holds the state for detecting a writer that makes no progress although the store answers.
-type stall struct {
+// stallDetector holds the state for detecting a writer that makes no progress although the store answers.
+type stallDetector struct {
 	completed    int       // the number of completed writes at the last check
-	progress     time.Time // when a write last completed, or none was outstanding
-	probed       time.Time // when the store was last probed
+	progressAt   time.Time // when a write last completed, or none was outstanding
+	probedAt     time.Time // when the store was last probed
 	storeUpSince time.Time // since when the store has answered the probes, or zero
 }
 
 // stalled reports whether the writer has made no progress for a second, and then for another second in which the store
 // answered. Until then, both servers may just be waiting for etcd to elect a leader. If this server's disk is slow, the
-// writer's may be, too, so it gets longer.
+// writer's may be slow too, so the writer gets more time.
 func (c *Committer) stalled(forwarded, completed int) bool {
 	s := &c.stall
 	if forwarded == 0 || completed != s.completed {
-		*s = stall{completed: completed, progress: time.Now()}
+		*s = stallDetector{completed: completed, progressAt: time.Now()}
 	}
-	if time.Since(s.progress) < stallTimeout || time.Since(s.probed) < stallTimeout/4 {
+	if time.Since(s.progressAt) < stallTimeout || time.Since(s.probedAt) < stallTimeout/4 {
 		return false
 	}
-	s.probed = time.Now()
+	s.probedAt = time.Now()
 	ctx, cancel := context.WithTimeout(c.ctx, stallTimeout/2)
 	defer cancel()
 	switch _, err := c.o.Store.Sync(ctx); {
 	case err != nil:
 		s.storeUpSince = time.Time{}
 	case s.storeUpSince.IsZero():
-		s.storeUpSince = s.probed
+		s.storeUpSince = s.probedAt
 	}
-	return !s.storeUpSince.IsZero() && time.Since(s.storeUpSince) >= c.stretch(stallTimeout)
+	return !s.storeUpSince.IsZero() && time.Since(s.storeUpSince) >= c.stretchTimeout(stallTimeout)
 }
 
 const (
@@ -237,24 +242,24 @@ const (
 	avoidFactor = 10
 )
 
-// avoided names a writer to which this server does not forward for a while. The zero value names none.
+// avoidedWriter names a writer to which this server does not forward for a while. The zero value names none.
 //
 // The term in which the writer failed is avoided for avoidInterval. Its later terms are avoided only briefly at first,
 // because a connection also fails when its term has just ended. Two servers that take over at the same moment would
 // otherwise avoid each other, and compete for the store.
-type avoided struct {
+type avoidedWriter struct {
 	head     record.Head
 	since    time.Time
 	interval time.Duration // for later terms
 }
 
-// add records that the writer in h has failed, after a dial that cost the given time.
-func (a *avoided) add(h record.Head, cost time.Duration) {
-	*a = avoided{h, time.Now(), min(max(minAvoidInterval, 2*a.interval, avoidFactor*cost), avoidInterval)}
+// add records that the writer in h has failed, after a dial that took cost.
+func (a *avoidedWriter) add(h record.Head, cost time.Duration) {
+	*a = avoidedWriter{h, time.Now(), min(max(minAvoidInterval, 2*a.interval, avoidFactor*cost), avoidInterval)}
 }
 
 // covers reports whether the writer in h is avoided now.
-func (a *avoided) covers(h record.Head) bool {
+func (a *avoidedWriter) covers(h record.Head) bool {
 	switch {
 	case h.Writer.ID != a.head.Writer.ID:
 		return false

@@ -8,7 +8,7 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
-func TestAvoided(t *testing.T) {
+func TestFailedWriterIsAvoidedWithBackoff(t *testing.T) {
 	failed := record.Head{Term: 1, Writer: record.Writer{ID: "a"}}
 	later := record.Head{Term: 2, Writer: record.Writer{ID: "a"}}
 	other := record.Head{Term: 2, Writer: record.Writer{ID: "b"}}
@@ -26,7 +26,7 @@ func TestAvoided(t *testing.T) {
 		"after a dial that ran out": {1, dialTimeout, later, 10 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var a avoided
+			var a avoidedWriter
 			for range c.failures {
 				a.add(failed, c.cost)
 			}

@@ -11,6 +11,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file lets a single server answer writes as soon as they are in its journal. Shortly afterwards a transfer copies
+// the records to the store, joined into one record.
+
 const (
 	// transferInterval is how long a record stays only in the journal. The transfer starts earlier once fullRecordBytes
 	// have accumulated.
@@ -25,15 +28,20 @@ var errForeignWrite = errors.New(
 	"commit: another server has written to the store while the last writes were in the journal of this one",
 )
 
-// journal is run's state for the records in Options.Journal. Shortly after they are written, a transfer copies them to
-// the store, joined into one record.
-type journal struct {
-	id         uint64
-	registered bool          // record.MetaKey names this journal
-	before     record.Head   // the head of the last record that is in the store or in the current transfer
-	ahead      record.Joined // the records after that one
-	since      time.Time     // when the first of them was written
-	// transfer is the last transfer sent, until the store commits it. transferErr is the store's error, if any.
+// journalState tracks the records in Options.Journal that the store lacks. Only the run goroutine uses it.
+type journalState struct {
+	id uint64
+	// registered means that record.MetaKey in the store names this journal. Writes are answered from the journal only
+	// while it does, so that a start after a crash knows that the store may lack records.
+	registered bool
+	// pending holds the records that are in the journal and in no transfer yet. They directly follow the record whose
+	// head is before, which is in the store or in the current transfer.
+	pending record.Joined
+	before  record.Head
+	// pendingSince is when the first pending record was written or, if later, when the store rejected a transfer.
+	pendingSince time.Time
+	// transfer is the last transfer sent, until the store commits it. There is at most one, because the journal has
+	// only two files. transferErr is the store's error for it, if any.
 	transfer    *batch
 	transferErr error
 	buf         []byte
@@ -61,7 +69,7 @@ func (c *Committer) BypassJournal(ctx context.Context) (resume func(), err error
 		return func() {}, nil
 	}
 	c.bypasses.Add(1)
-	if err = c.AppendNoOp(ctx); errors.Is(err, ErrCopy) { // a copy accepts no writes
+	if err = c.AppendNoOp(ctx); errors.Is(err, ErrCopy) { // a copy of a ZooKeeper's tree accepts no writes
 		err = nil
 	}
 	return func() { c.bypasses.Add(-1) }, err
@@ -93,7 +101,7 @@ func (c *Committer) writeToJournal(b *batch) {
 	defer c.o.Flush()
 	j := &c.journal
 	c.inFlight += len(b.writes)
-	b.journal, b.sent = true, time.Now()
+	b.journal, b.sentAt = true, time.Now()
 	if !c.buildRecord(b) {
 		c.applier.answerUnchanged(b)
 		c.completeBatch(b, reply{})
@@ -105,7 +113,7 @@ func (c *Committer) writeToJournal(b *batch) {
 		c.makeRoom(b)
 		return
 	}
-	c.appendingSince.Store(b.sent.UnixNano())
+	c.appendingSince.Store(b.sentAt.UnixNano())
 	err := c.o.Journal.Append(j.buf)
 	c.appendingSince.Store(0)
 	if err != nil {
@@ -115,25 +123,26 @@ func (c *Committer) writeToJournal(b *batch) {
 		c.dropWaiting(len(b.writes))
 		return
 	}
-	c.applier.journaled(b)
-	c.completeBatch(b, reply{took: time.Since(b.sent)})
-	if j.ahead.Len() == 0 {
-		j.before, j.since = b.head, b.sent
+	c.applier.applyJournaled(b)
+	c.completeBatch(b, reply{took: time.Since(b.sentAt)})
+	if j.pending.Len() == 0 {
+		j.before, j.pendingSince = b.head, b.sentAt
 		time.AfterFunc(transferInterval, c.queue.wake)
 	}
-	j.ahead.Add(&b.record) // one server writes
+	j.pending.Add(&b.record) // cannot fail: only this server writes
 }
 
 // hasRoom reports whether a record of size bytes fits into both the journal and the next transfer.
 func (c *Committer) hasRoom(size int) bool {
 	return c.o.Journal.Fits(size) &&
-		(c.journal.ahead.Len() == 0 || c.journal.ahead.Size()+size <= min(maxTransferBytes, c.o.Store.Limits().Bytes/2))
+		(c.journal.pending.Len() == 0 ||
+			c.journal.pending.Size()+size <= min(maxTransferBytes, c.o.Store.Limits().Bytes/2))
 }
 
 // makeRoom waits for the current transfer and starts the next one. If the store rejects the transfer, b fails.
 func (c *Committer) makeRoom(b *batch) {
 	err := c.awaitTransfer()
-	if err == nil && c.journal.ahead.Len() > 0 {
+	if err == nil && c.journal.pending.Len() > 0 {
 		c.startTransfer()
 	}
 	c.failOnError(b, err)
@@ -142,7 +151,7 @@ func (c *Committer) makeRoom(b *batch) {
 // drainJournal returns once the store has all records. If the store rejects a transfer, b fails.
 func (c *Committer) drainJournal(b *batch) {
 	err := c.awaitTransfer()
-	for err == nil && c.journal.ahead.Len() > 0 {
+	for err == nil && c.journal.pending.Len() > 0 {
 		c.startTransfer()
 		err = c.awaitTransfer()
 	}
@@ -157,7 +166,7 @@ func (c *Committer) failOnError(b *batch, err error) {
 }
 
 // isAhead reports whether the journal has records that the store lacks.
-func (j *journal) isAhead() bool { return j.transfer != nil || j.ahead.Len() > 0 }
+func (j *journalState) isAhead() bool { return j.transfer != nil || j.pending.Len() > 0 }
 
 // pollTransfer handles the store's reply to a transfer, if there is one, and starts the next transfer when it is due.
 func (c *Committer) pollTransfer() {
@@ -170,9 +179,9 @@ func (c *Committer) pollTransfer() {
 			return
 		}
 	}
-	late := time.Since(j.since) >= transferInterval
+	late := time.Since(j.pendingSince) >= transferInterval
 	if j.transferErr != nil && late ||
-		j.transferErr == nil && j.ahead.Len() > 0 && (late || j.ahead.Size() >= fullRecordBytes) {
+		j.transferErr == nil && j.pending.Len() > 0 && (late || j.pending.Size() >= fullRecordBytes) {
 		c.startTransfer()
 	}
 }
@@ -181,16 +190,16 @@ func (c *Committer) pollTransfer() {
 func (c *Committer) startTransfer() {
 	j := &c.journal
 	if j.transfer == nil {
-		b := &batch{transfer: true, record: record.Record{Head: j.ahead.Head}}
-		b.txn.Ops = j.ahead.Ops()
+		b := &batch{transfer: true, record: record.Record{Head: j.pending.Head}}
+		b.txn.Ops = j.pending.Ops()
 		c.o.Replica.View(func(v *replica.View) {
 			_, rev := v.Head()
 			b.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: rev, Value: j.before.Append(nil)}}
-			b.txn.Ops = append(b.txn.Ops, v.Checkpoint(j.ahead.Zxid, b.txn.Ops, c.o.Store.Limits(), c.o.Sizes)...)
+			b.txn.Ops = append(b.txn.Ops, v.Checkpoint(j.pending.Zxid, b.txn.Ops, c.o.Store.Limits(), c.o.Sizes)...)
 		})
 		c.o.Journal.Turn()
 		j.transfer = b
-		j.ahead.Reset()
+		j.pending.Reset()
 		c.applier.track(b)
 	}
 	j.transferErr = nil
@@ -231,7 +240,7 @@ func (c *Committer) handleTransferReply(r reply) {
 		}
 	}
 	if r.err != nil {
-		j.transferErr, j.since = r.err, time.Now()
+		j.transferErr, j.pendingSince = r.err, time.Now()
 		c.o.Log.Warn().Err(r.err).Msg("the store does not accept the writes in the journal")
 		time.AfterFunc(transferInterval, c.queue.wake)
 		return

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestPace(t *testing.T) {
+func TestPaceChoosesBetweenOverlapAndWait(t *testing.T) {
 	const ms, near = time.Millisecond, time.Millisecond / 2
 	steady := func(commit, flush, distance time.Duration) pace { return pace{commit, commit, commit, flush, distance} }
 	loopback, slowDisks, zones := steady(ms, 0, near), steady(400*ms, 400*ms, near), steady(8*ms, ms, 6*ms)
@@ -13,22 +13,22 @@ func TestPace(t *testing.T) {
 		pace           pace
 		writes         int
 		follows, hurry bool
-		want           step
+		want           sendTiming
 	}{
-		"on loopback":            {pace: loopback, want: step{wait: ms}},
-		"on a slow CPU":          {pace: steady(3*ms, 0, near), want: step{wait: 3 * ms}},
-		"under load":             {pace: pace{ms, 20 * ms, 20 * ms, 0, near}, want: step{wait: 5 * ms}},
+		"on loopback":            {pace: loopback, want: sendTiming{wait: ms}},
+		"on a slow CPU":          {pace: steady(3*ms, 0, near), want: sendTiming{wait: 3 * ms}},
+		"under load":             {pace: pace{ms, 20 * ms, 20 * ms, 0, near}, want: sendTiming{wait: 5 * ms}},
 		"in a hurry":             {pace: loopback, hurry: true},
 		"a crowd":                {pace: loopback, writes: 1000},
-		"on slow disks":          {pace: slowDisks, want: step{wait: 50 * ms}},
-		"a crowd on slow disks":  {pace: slowDisks, writes: 1000, want: step{wait: 50 * ms}},
-		"slow disks in zones":    {pace: steady(80*ms, 60*ms, 10*ms), want: step{wait: 10 * ms}},
-		"during stalls":          {pace: steady(time.Minute, 0, near), want: step{wait: 125 * ms}},
-		"after a stall":          {pace: pace{ms, time.Second, ms, 0, near}, want: step{wait: 5 * ms}},
-		"across zones":           {pace: zones, want: step{overlap: ms}},
-		"a follower in zones":    {pace: zones, follows: true, want: step{wait: 5 * ms}},
+		"on slow disks":          {pace: slowDisks, want: sendTiming{wait: 50 * ms}},
+		"a crowd on slow disks":  {pace: slowDisks, writes: 1000, want: sendTiming{wait: 50 * ms}},
+		"slow disks in zones":    {pace: steady(80*ms, 60*ms, 10*ms), want: sendTiming{wait: 10 * ms}},
+		"during stalls":          {pace: steady(time.Minute, 0, near), want: sendTiming{wait: 125 * ms}},
+		"after a stall":          {pace: pace{ms, time.Second, ms, 0, near}, want: sendTiming{wait: 5 * ms}},
+		"across zones":           {pace: zones, want: sendTiming{overlap: ms}},
+		"a follower in zones":    {pace: zones, follows: true, want: sendTiming{wait: 5 * ms}},
 		"overloaded in zones":    {pace: pace{3 * ms, 30 * ms, 30 * ms, ms, 2 * ms}},
-		"at an unknown distance": {pace: steady(8*ms, 0, 0), want: step{overlap: ms}},
+		"at an unknown distance": {pace: steady(8*ms, 0, 0), want: sendTiming{overlap: ms}},
 	} {
 		if got := c.pace.next(c.writes, !c.follows, c.hurry); got != c.want {
 			t.Errorf("%s: got %+v; want %+v", name, got, c.want)

@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file keeps up to maxFlights batches in flight. The run goroutine proposes them and handles the replies in order.
+// The commitAll goroutines each send one transaction until the store reports its outcome.
+
 // maxFlights limits the batches in flight.
 const maxFlights = 8
 
@@ -28,8 +31,8 @@ func (c *Committer) send(b *batch) {
 	c.proposeNext(b.rev)
 }
 
-// proposeNext proposes the first batch in flight that needs it. rev is the revision of its predecessor, or a guess if
-// that is still in flight. A wrong guess only causes a conflict.
+// proposeNext proposes the oldest batch in flight that has no current proposal. rev is the revision of its predecessor,
+// or a guess if that is still in flight. A wrong guess only causes a conflict.
 func (c *Committer) proposeNext(rev store.Revision) {
 	b := c.flights[c.proposed]
 	b.txn.Compares = []store.Compare{{Key: record.HeadKey, ModRevision: rev, Value: b.head.Append(nil)}}
@@ -66,14 +69,14 @@ func (c *Committer) awaitFlights() {
 }
 
 // sendEarly sends batches whose predecessors are still in flight, as fast as the pace allows. If one has to wait, the
-// returned channel says when it is due. Full batches do not overlap, because bandwidth limits them.
+// returned channel fires when it is due. Full batches do not overlap, because bandwidth limits them.
 func (c *Committer) sendEarly() (due <-chan time.Time) {
-	gap := c.pace.next(len(c.waiting), c.leads(), false).overlap
+	gap := c.pace.next(len(c.waiting), c.isPreferredWriter(), false).overlap
 	for gap > 0 && c.proposed < maxFlights {
-		c.gather()
+		c.yieldForWrites()
 		last, again := c.flights[c.proposed-1], c.proposed < len(c.flights)
 		fresh := c.planNext() && len(c.next.tree.Txns()) > 0 && !c.next.full && !last.full
-		switch wait := gap - time.Since(last.sent); {
+		switch wait := gap - time.Since(last.sentAt); {
 		case !fresh && !again:
 			return nil
 		case wait > 0:
@@ -94,7 +97,7 @@ func (c *Committer) sendEarly() (due <-chan time.Time) {
 // changes nothing or is the last record.
 func (c *Committer) planNext() bool {
 	last := c.flights[len(c.flights)-1]
-	if c.conflicts > 0 || !c.blocked.empty() || len(last.record.Txns) == 0 || last.last || c.useJournal() {
+	if c.conflicts > 0 || !c.blocked.empty() || len(last.record.Txns) == 0 || last.isFinal || c.useJournal() {
 		c.next = nil
 		return false
 	}
@@ -154,9 +157,9 @@ func (c *Committer) handleStored(b *batch, r reply) {
 	c.journal.registered = b.journal // the next batch builds on this
 	c.takeWaiting(planChunkWrites)
 	hurry := b.full || c.leaving.Load() || c.takingOver.Load()
-	expected, wait := 0, c.pace.next(len(c.waiting), c.leads(), hurry).wait
+	expected, wait := 0, c.pace.next(len(c.waiting), c.isPreferredWriter(), hurry).wait
 	if len(c.flights) == 1 && wait > 0 {
-		expected = c.regulars.answer(b.writes, time.Now(), wait)
+		expected = c.busySessions.recordAnswers(b.writes, time.Now(), wait)
 	}
 	ready := expected == 0 && c.planNext()
 	c.removeOldest()
@@ -167,14 +170,14 @@ func (c *Committer) handleStored(b *batch, r reply) {
 	c.completeBatch(b, r)
 	if expected > 0 {
 		c.o.Flush()
-		c.linger(expected, b.answered, wait)
+		c.awaitExpectedWrites(expected, b.answeredAt, wait)
 	}
 }
 
-// linger returns once the expected number of writes have arrived since some clients were answered, or after limit.
-// If the store's watch has answered them, their next writes may already be waiting.
-func (c *Committer) linger(expected int, answered time.Time, limit time.Duration) {
-	older := sort.Search(len(c.waiting), func(i int) bool { return !c.waiting[i].since.Before(answered) })
+// awaitExpectedWrites returns once the expected number of writes have arrived since some clients were answered, or
+// after limit. If the store's watch has answered them, their next writes may already be waiting.
+func (c *Committer) awaitExpectedWrites(expected int, answered time.Time, limit time.Duration) {
+	older := sort.Search(len(c.waiting), func(i int) bool { return !c.waiting[i].submittedAt.Before(answered) })
 	n, timeout := min(older+expected, c.batchLimit), time.After(limit)
 	for {
 		open := c.takeWaiting(n - len(c.waiting))
@@ -225,12 +228,12 @@ type proposal struct {
 
 // propose passes the transaction of b to commitAll. The reply arrives in b.replied.
 func (c *Committer) propose(b *batch, after []*batch) {
-	b.sent, b.replied = time.Now(), make(chan reply, 1)
+	b.sentAt, b.replied = time.Now(), make(chan reply, 1)
 	p := proposal{txn: b.txn, replied: b.replied, resend: max(resendInterval, 2*c.pace.last), wake: b.transfer}
 	if b.beginsTerm {
 		p.resend = takeOverInterval
 	}
-	p.resend = c.stretch(p.resend)
+	p.resend = c.stretchTimeout(p.resend)
 	for _, earlier := range after {
 		p.after = append(p.after, earlier.txn)
 	}

@@ -71,7 +71,9 @@ func TestRelayedWriteNeedsItsTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		seed(t, server)
-		slow := server.Open("", func(memstore.Call) memstore.Fault { return memstore.Fault{Before: 20 * time.Millisecond} })
+		slow := server.Open("", func(memstore.Call) memstore.Fault {
+			return memstore.Fault{Before: 20 * time.Millisecond}
+		})
 		s := start(t, slow, commit.Options{})
 		ann := s.open(1)
 		head, _ := s.Head()
@@ -94,7 +96,8 @@ func TestRelayedWriteNeedsItsTerm(t *testing.T) {
 	})
 }
 
-// startLeader starts the leader of members that are next to each other. Each commit suffers what delay returns.
+// startLeader starts a server next to the leader of an etcd with short round trips. Each commit gets the fault that
+// delay returns.
 func startLeader(t *testing.T, flush time.Duration, delay func() memstore.Fault) *shim {
 	t.Helper()
 	server := memstore.NewServer(memstore.Options{})
@@ -185,7 +188,7 @@ func TestFewWritersShareRecords(t *testing.T) {
 	})
 }
 
-// The write of a stranger arrives at some time after the last record of other clients was sent.
+// A new client's write arrives at some time after the last record of other clients was sent.
 func TestWaitForOthersIsLimited(t *testing.T) {
 	const moment = fastCommit / 10
 	for name, c := range map[string]struct {
@@ -216,7 +219,9 @@ func TestWaitForOthersIsLimited(t *testing.T) {
 func TestNoWaitForClientThatIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const late = fastCommit / 4
-		s := startLeader(t, fastCommit/10, func() memstore.Fault { return memstore.Fault{Before: fastCommit, After: late} })
+		s := startLeader(t, fastCommit/10, func() memstore.Fault {
+			return memstore.Fault{Before: fastCommit, After: late}
+		})
 		ann := s.open(1)
 		for i := range 10 {
 			if took := s.write(ann); took > fastCommit+late {

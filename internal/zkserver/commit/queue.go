@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines a Write, the queue in which it waits for the run goroutine, and the set of sessions whose writes
+// are rejected because an earlier one got no answer.
+
 // These errors can appear in Outcome.Err, in addition to the store's.
 var (
 	// ErrClosed means that the Committer was closed.
@@ -36,16 +39,18 @@ type Write struct {
 	// ends. Term is 0 for this server's own writes.
 	Term znode.Zxid
 
-	wanted   context.Context // if set, the write is dropped unless it has left this server before that ends
-	since    time.Time
-	answered atomic.Bool
-	// forwarded is the term in which this server last forwarded the write. That term's writer may perform the write
-	// until another server writes a record.
-	forwarded znode.Zxid
+	callerCtx   context.Context // if set and it ends before the write is sent, the write is dropped
+	submittedAt time.Time
+	answered    atomic.Bool
+	// forwardedInTerm is the term in which this server last forwarded the write. That term's writer may perform the
+	// write until another server writes a record.
+	forwardedInTerm znode.Zxid
 }
 
 // abandoned reports whether the write can be dropped because nobody waits for it.
-func (w *Write) abandoned() bool { return w.wanted != nil && w.wanted.Err() != nil && w.forwarded == 0 }
+func (w *Write) abandoned() bool {
+	return w.callerCtx != nil && w.callerCtx.Err() != nil && w.forwardedInTerm == 0
+}
 
 // Outcome is how a Write ended.
 type Outcome struct {
@@ -68,12 +73,12 @@ func (o Outcome) Failure() error { return cmp.Or(o.Err, o.Result.Err) }
 type queue struct {
 	awake chan struct{} // capacity 1; signals that enough writes have arrived, or that the queue was closed
 
-	mu     sync.Mutex
-	fresh  []*Write      // writes that the reader has not yet taken
-	held   int           // the number of writes that are taken but not in flight
-	enough int           // the len(fresh) at which to wake the reader; 0 if it is not waiting
-	room   chan struct{} // closed when there may be room; nil if no caller is waiting
-	closed bool
+	mu            sync.Mutex
+	incoming      []*Write      // writes that the reader has not yet taken
+	held          int           // the number of writes that are taken but not in flight
+	wakeThreshold int           // the len(fresh) at which to wake the reader; 0 if it is not waiting
+	room          chan struct{} // closed when there may be room; nil if no caller is waiting
+	closed        bool
 }
 
 func newQueue() *queue { return &queue{awake: make(chan struct{}, 1)} }
@@ -100,15 +105,15 @@ func (q *queue) tryPut(w *Write) (room <-chan struct{}, err error) {
 	switch {
 	case q.closed:
 		return nil, ErrClosed
-	case len(q.fresh)+q.held >= QueueSize:
+	case len(q.incoming)+q.held >= QueueSize:
 		if q.room == nil {
 			q.room = make(chan struct{})
 		}
 		return q.room, nil
 	}
-	q.fresh = append(q.fresh, w)
-	if q.enough > 0 && len(q.fresh) >= q.enough {
-		q.enough = 0
+	q.incoming = append(q.incoming, w)
+	if q.wakeThreshold > 0 && len(q.incoming) >= q.wakeThreshold {
+		q.wakeThreshold = 0
 		q.wake()
 	}
 	return nil, nil
@@ -127,14 +132,14 @@ func (q *queue) wake() {
 func (q *queue) take(list []*Write, enough int) (all []*Write, open bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n := len(q.fresh)
-	list = append(list, q.fresh...)
-	clear(q.fresh) // let the garbage collector free them
-	q.fresh = q.fresh[:0]
+	n := len(q.incoming)
+	list = append(list, q.incoming...)
+	clear(q.incoming) // let the garbage collector free them
+	q.incoming = q.incoming[:0]
 	q.held += n
-	q.enough = 0
+	q.wakeThreshold = 0
 	if n < enough && !q.closed {
-		q.enough = enough - n
+		q.wakeThreshold = enough - n
 	}
 	return list, !q.closed
 }
@@ -158,27 +163,27 @@ func (q *queue) makeRoom() {
 func (q *queue) len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.fresh) + q.held
+	return len(q.incoming) + q.held
 }
 
 // close makes put fail. take still returns the writes that were put before.
 func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.closed, q.enough = true, 0
+	q.closed, q.wakeThreshold = true, 0
 	q.wake()
 	q.makeRoom()
 }
 
-// blocked is the set of sessions that had a write end without an answer. For each it holds the highest epoch of such a
-// write. The zero value is empty.
-type blocked struct {
+// blockedSessions is the set of sessions that had a write end without an answer. For each it holds the highest epoch of
+// such a write. The zero value is empty.
+type blockedSessions struct {
 	mu     sync.Mutex
 	epochs map[znode.SessionID]int64
 }
 
 // add blocks the session of r, if it has one.
-func (b *blocked) add(r tree.Request) {
+func (b *blockedSessions) add(r tree.Request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if r.Session != 0 {
@@ -191,14 +196,14 @@ func (b *blocked) add(r tree.Request) {
 
 // rejects reports whether r must not be performed. The server's own requests, such as moving or closing a session, are
 // always allowed.
-func (b *blocked) rejects(r tree.Request) bool {
+func (b *blockedSessions) rejects(r tree.Request) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	epoch, is := b.epochs[r.Session]
 	return is && r.Epoch <= epoch && !r.Internal
 }
 
-func (b *blocked) has(id znode.SessionID) bool {
+func (b *blockedSessions) has(id znode.SessionID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	_, ok := b.epochs[id]
@@ -206,14 +211,14 @@ func (b *blocked) has(id znode.SessionID) bool {
 }
 
 // remove forgets the sessions that are gone.
-func (b *blocked) remove(gone func(znode.SessionID) bool) {
+func (b *blockedSessions) remove(gone func(znode.SessionID) bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	maps.DeleteFunc(b.epochs, func(id znode.SessionID, _ int64) bool { return gone(id) })
 }
 
 // unblock forgets the session that op has moved or ended.
-func (b *blocked) unblock(op tree.Op) {
+func (b *blockedSessions) unblock(op tree.Op) {
 	switch op := op.(type) {
 	case tree.MoveSession:
 		b.remove(func(id znode.SessionID) bool { return id == op.ID })
@@ -222,7 +227,7 @@ func (b *blocked) unblock(op tree.Op) {
 	}
 }
 
-func (b *blocked) empty() bool {
+func (b *blockedSessions) empty() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.epochs) == 0

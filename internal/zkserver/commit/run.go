@@ -16,6 +16,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file holds the Committer's main loop, and what it does when a batch completes, fails, conflicts with another
+// server's or times out.
+
 const (
 	// planChunkWrites is how many writes are planned at a time while a batch is in flight. Waking up for each write
 	// would cost more than it saves.
@@ -43,7 +46,7 @@ func (c *Committer) waitForWrites() bool {
 		c.pollTransfer()
 		open := c.takeWaiting(1)
 		if c.journal.registered {
-			open = c.gather()
+			open = c.yieldForWrites()
 		}
 		if len(c.waiting) > 0 || !open {
 			return len(c.waiting) > 0
@@ -52,9 +55,9 @@ func (c *Committer) waitForWrites() bool {
 	}
 }
 
-// gather yields to other goroutines for as long as they submit more writes. Clients that were answered together tend to
-// send their next requests together, and one batch is faster than two.
-func (c *Committer) gather() (open bool) {
+// yieldForWrites yields to other goroutines for as long as they submit more writes. Clients that were answered together
+// tend to send their next requests together, and one batch is faster than two.
+func (c *Committer) yieldForWrites() (open bool) {
 	for n := -1; len(c.waiting) > n; open = c.takeWaiting(1) {
 		n = len(c.waiting)
 		runtime.Gosched()
@@ -106,7 +109,7 @@ func (c *Committer) completeBatch(b *batch, r reply) {
 	c.inFlight -= len(b.writes)
 	c.conflicts, c.batchLimit, c.pace.last = 0, c.o.MaxBatch, r.took
 	c.journal.registered = b.journal
-	c.endsTerm = c.endsTerm && (!b.beginsTerm || len(b.record.Txns) == 0)
+	c.mustEndTerm = c.mustEndTerm && (!b.beginsTerm || len(b.record.Txns) == 0)
 	c.counts.batches.Add(1)
 	c.counts.writes.Add(uint64(len(b.writes)))
 	for _, w := range b.writes {
@@ -115,10 +118,10 @@ func (c *Committer) completeBatch(b *batch, r reply) {
 		}
 	}
 	if c.o.Observe != nil {
-		c.o.Observe(Committed{len(b.writes), len(b.txn.Ops), len(b.txn.Compares), b.sent, r.took})
+		c.o.Observe(Committed{len(b.writes), len(b.txn.Ops), len(b.txn.Compares), b.sentAt, r.took})
 	}
 	c.dropWaiting(len(b.writes))
-	c.spare = append(c.spare, b.planned)
+	c.spare = append(c.spare, b.batchPlan)
 }
 
 // dropWaiting removes the first n writes from c.waiting.
@@ -197,7 +200,7 @@ func (c *Committer) fail(writes []*Write, err error) {
 	for _, w := range writes {
 		if !w.answered.Load() {
 			failed++
-			c.endsTerm = c.endsTerm || w.Term != 0
+			c.mustEndTerm = c.mustEndTerm || w.Term != 0
 			c.endWrite(w, Outcome{Err: err})
 		}
 	}
@@ -233,7 +236,7 @@ func (c *Committer) expire(writes []*Write, why error) {
 		return
 	}
 	n := 0
-	for n < len(writes) && writes[n].since.Before(cutoff) { // writes are ordered by arrival
+	for n < len(writes) && writes[n].submittedAt.Before(cutoff) { // writes are ordered by arrival
 		n++
 	}
 	c.fail(writes[:n], fmt.Errorf("%w: no answer for %v", why, limit.Round(time.Millisecond)))
@@ -249,9 +252,9 @@ func (c *Committer) pruneWaiting() {
 			c.endWrite(w, Outcome{Err: ErrBlocked})
 		}
 		if w.abandoned() {
-			c.endWrite(w, Outcome{Err: w.wanted.Err()})
+			c.endWrite(w, Outcome{Err: w.callerCtx.Err()})
 		}
-		if !w.answered.Load() && (w.Term == 0 || me && w.Term == head.Term && !c.endsTerm) {
+		if !w.answered.Load() && (w.Term == 0 || me && w.Term == head.Term && !c.mustEndTerm) {
 			kept = append(kept, w)
 		}
 	}

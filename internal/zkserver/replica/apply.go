@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file applies records of the log to the tree, one change at a time, and calls the hooks for each.
+
 // Answer is called when transaction i of a record has been applied, after its events and before those of the next
 // transaction. It is also called once before the first transaction, with i = -1. nodes holds the resulting znode of
 // each change, or nil if the change leaves none, and is valid only during the call.
@@ -86,8 +88,8 @@ func (r *Replica) applyMetadata(e *store.Event) {
 		r.setSource(e)
 	case record.KindReturn:
 		servers := string(e.Value)
-		if r.former.Store(&servers); e.Delete {
-			r.former.Store(nil)
+		if r.formerEnsemble.Store(&servers); e.Delete {
+			r.formerEnsemble.Store(nil)
 		}
 	case record.KindTurn:
 		id := string(e.Key[len(record.TurnPrefix):])
@@ -123,11 +125,11 @@ func (r *Replica) applyRecord(rec *record.Record, answer Answer) {
 	}
 	clear(r.resultNodes)
 	r.lastParent = lastParent{}
-	for _, s := range r.sessions {
+	for _, s := range r.sessionChanges {
 		r.hooks.Session(s.id, s.rec)
 	}
-	clear(r.sessions)
-	r.sessions = r.sessions[:0]
+	clear(r.sessionChanges)
+	r.sessionChanges = r.sessionChanges[:0]
 }
 
 // numbers returns the numbers argument of Hooks.Applied for t, which was just applied.
@@ -186,7 +188,7 @@ func (r *Replica) applyChange(c *record.Change, zxid znode.Zxid, now int64) *tre
 			r.hooks.Departed(c.Ephemeral(), d)
 		}
 		if c.Kind == record.SessionSet || c.Kind == record.SessionEnded {
-			r.sessions = append(r.sessions, sessionChange{c.ID, c.Session})
+			r.sessionChanges = append(r.sessionChanges, sessionChange{c.ID, c.Session})
 		}
 	}
 	return nil

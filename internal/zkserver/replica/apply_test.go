@@ -48,7 +48,7 @@ func TestEventsBeforeAnswers(t *testing.T) {
 }
 
 // The arguments of an Answer are enough to answer the request.
-func TestAnswers(t *testing.T) {
+func TestAnswerGetsTheResultingZnodes(t *testing.T) {
 	w := newWorld(t)
 	p := loaded(t, w)
 	rec, ops, _ := plan(p.Replica, tiny, internal(create("/a"), multi(tree.Check{Path: "/a"}, setData("/a", "12"), create("/a/b"), remove("/a/b")))...)
@@ -77,7 +77,7 @@ func TestAnswers(t *testing.T) {
 }
 
 // A znode that Apply has passed to answer keeps its state when the same record goes on to change its children.
-func TestAnswersStay(t *testing.T) {
+func TestAnsweredZnodesAreImmutable(t *testing.T) {
 	w := newWorld(t)
 	p := loaded(t, w)
 	rec, ops, _ := plan(p.Replica, tiny, internal(

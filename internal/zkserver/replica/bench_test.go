@@ -105,8 +105,7 @@ func apply(r *replica.Replica, rec *record.Record) {
 	}
 }
 
-// BenchmarkApply applies records of requests among many znodes of one parent. An
-// op is a record.
+// BenchmarkApply applies records that change children of one large parent. Each op is one record.
 func BenchmarkApply(b *testing.B) {
 	const znodes, group = 100_000, 50
 	stored := stored100(b, znodes)
@@ -148,7 +147,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkLoad loads many znodes. An op is a znode.
+// BenchmarkLoad loads many znodes. Each op is one znode.
 func BenchmarkLoad(b *testing.B) {
 	stored := stored100(b, b.N)
 	b.ReportAllocs()
@@ -157,7 +156,7 @@ func BenchmarkLoad(b *testing.B) {
 }
 
 // Apply allocates only the new state of each znode, and the structures that grow with the tree.
-func TestApplyAllocates(t *testing.T) {
+func TestApplyAllocatesLittle(t *testing.T) {
 	const runs, znodes = 20, 10_000
 	r := load100(t, stored100(t, znodes))
 	m := newMaker(r)

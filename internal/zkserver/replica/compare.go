@@ -10,6 +10,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file infers watch events from the difference between two trees, for a replica that has missed compacted records.
+
 // difference lists the changes that must have happened between two trees.
 type difference struct {
 	old, next       *View

@@ -86,7 +86,7 @@ func (c *contents) view(r *Replica) *View {
 	return v
 }
 
-// sessionData is the part of a tree other than its znodes: the sessions, the creators of the noted ephemeral znodes
+// sessionData is the part of a tree other than its znodes: the sessions, the creators of the tracked ephemeral znodes
 // that exist (arrivals), and the reasons why others are gone (departures).
 type sessionData struct {
 	sessions   map[znode.SessionID]*record.Session
@@ -95,7 +95,11 @@ type sessionData struct {
 }
 
 func newSessionData() sessionData {
-	return sessionData{map[znode.SessionID]*record.Session{}, map[record.Ephemeral]*record.Arrival{}, map[record.Ephemeral]*record.Departure{}}
+	return sessionData{
+		map[znode.SessionID]*record.Session{},
+		map[record.Ephemeral]*record.Arrival{},
+		map[record.Ephemeral]*record.Departure{},
+	}
 }
 
 // set applies a change to a session, an arrival or a departure. If the change sets a departure, set returns it,

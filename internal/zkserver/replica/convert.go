@@ -15,6 +15,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file converts a store from format 1, in which build 70f9f03 kept one key per znode, to the current format.
+//
+// The old tree stays intact until the last step, which is a single transaction. Each attempt deletes the leftovers of
+// an unfinished one. Several servers may try at once: one converts, and the others find its tree. All servers of build
+// 70f9f03 must be stopped first. If one writes anyway, the conversion starts again.
+//
+// The functions may be called from any goroutine, and start no goroutine that outlives them.
+
 const (
 	// claimTimeout is how long after a converting server has died another one may take over.
 	claimTimeout = 6 * time.Second
@@ -43,13 +51,13 @@ type conversion struct {
 	// written. Such a server compares record.WriterKey in each write, and writes record.ClockKey when it
 	// starts.
 	compares []store.Compare
-	logged   time.Time
+	loggedAt time.Time
 }
 
 // ConvertFormat1 attempts to convert the tree. The caller must check the format again afterwards, because another
 // server may have been faster, or may have written in the meantime.
 func ConvertFormat1(ctx context.Context, o Format1Options) error {
-	found, err := await(ctx, o)
+	found, err := awaitOtherConversion(ctx, o)
 	if err != nil || found.converted {
 		return err
 	}
@@ -63,7 +71,7 @@ func ConvertFormat1(ctx context.Context, o Format1Options) error {
 	}
 	defer release()
 	found.writer.ModRevision = rev
-	c := conversion{Format1Options: o, compares: found.compares(), logged: time.Now()}
+	c := conversion{Format1Options: o, compares: found.compares(), loggedAt: time.Now()}
 	return c.run(ctx)
 }
 
@@ -92,8 +100,8 @@ func (c *conversion) run(ctx context.Context) error {
 // reportProgress passes progress to Starting, and logs it at most once per logInterval.
 func (c *conversion) reportProgress(progress string) {
 	c.Starting("converting the data of build 70f9f03: " + progress)
-	if time.Since(c.logged) >= logInterval {
-		c.logged = time.Now()
+	if time.Since(c.loggedAt) >= logInterval {
+		c.loggedAt = time.Now()
 		c.Log.Info().Msg("converting: " + progress)
 	}
 }
@@ -133,8 +141,8 @@ func (c *conversion) read(ctx context.Context) (*Image, error) {
 // pollInterval is the time between two checks whether another server still converts the tree.
 const pollInterval = 2 * time.Second
 
-// state is what a store of build 70f9f03 reveals about the servers that use it.
-type state struct {
+// format1State holds what a store in format 1 reveals about the servers that use it.
+type format1State struct {
 	converted bool // the store is in the current format by now
 	// The entries of these keys, if they exist. writer has a lease while another server converts the tree.
 	meta, writer, clock store.KV
@@ -142,7 +150,7 @@ type state struct {
 }
 
 // compares returns conditions that hold as long as meta, writer and clock are unchanged.
-func (s *state) compares() []store.Compare {
+func (s *format1State) compares() []store.Compare {
 	return []store.Compare{
 		{Key: record.MetaKey, ModRevision: s.meta.ModRevision},
 		{Key: record.WriterKey, ModRevision: s.writer.ModRevision},
@@ -153,8 +161,8 @@ func (s *state) compares() []store.Compare {
 // errStopLoad ends a Load early.
 var errStopLoad = errors.New("seen")
 
-func readState(ctx context.Context, st store.Store) (*state, error) {
-	s := &state{}
+func readState(ctx context.Context, st store.Store) (*format1State, error) {
+	s := &format1State{}
 	_, err := st.Load(ctx, func(kv store.KV) error {
 		switch kind, _, id := record.ParseKey(string(kv.Key)); kind {
 		case record.KindMeta:
@@ -179,8 +187,8 @@ func readState(ctx context.Context, st store.Store) (*state, error) {
 	return s, err
 }
 
-// await waits until no other server converts the tree. It keeps the sessions alive in the meantime.
-func await(ctx context.Context, o Format1Options) (*state, error) {
+// awaitOtherConversion waits until no other server converts the tree. It keeps the sessions alive in the meantime.
+func awaitOtherConversion(ctx context.Context, o Format1Options) (*format1State, error) {
 	for {
 		s, err := readState(ctx, o.Store)
 		switch {

@@ -26,7 +26,7 @@ func contentHash(p znode.Path, n *record.Node) uint64 {
 }
 
 // hash returns the znode's contribution to the digest. Its children contribute separately.
-func (n *node) hash() uint64 { return mix(mix(n.content, uint64(n.Creates)), uint64(n.Pzxid)) }
+func (n *node) hash() uint64 { return mix(mix(n.contentHash, uint64(n.Creates)), uint64(n.Pzxid)) }
 
 // mix adds v to a hash. It is one-to-one in each argument, so a single wrong field always shows.
 func mix(h, v uint64) uint64 {

@@ -43,6 +43,7 @@
 // Load never serves a partial tree: an unreadable page or record, or a missing record, results in record.ErrDamaged. A
 // znode without a parent and a change that does not fit the tree are logged and skipped. No server writes either.
 // ReadFormat1 reads a tree in format 1, which has one key per znode, and tolerates values that it cannot decode.
+// ConvertFormat1 converts such a store to the current format.
 //
 // The source of truth is ZooKeeper's class DataTree.
 package replica

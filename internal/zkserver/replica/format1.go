@@ -16,6 +16,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file reads and exports a tree in format 1, which has one key per znode.
+
 // ReadFormat1 builds an Image from a tree in format 1, which has one key per znode. Build 70f9f03 stores its tree
 // in that format, and so do snapshots. load is the same as for Replica.Load.
 //
@@ -28,7 +30,7 @@ func ReadFormat1(load func(each func(store.KV) error) (store.Revision, error), l
 		return nil, err
 	}
 	last := record.LastZxid(f.meta.Base, int64(rev))
-	f.setCounters(last)
+	f.fillCounters(last)
 	f.setDepartures()
 	r := New(log, Hooks{})
 	return &Image{view: f.view(r), last: last}, nil
@@ -83,7 +85,8 @@ func (f *format1Reader) each(kv store.KV) error {
 }
 
 func (f *format1Reader) logUnreadable(kv store.KV, err error) {
-	f.log.Error().Err(err).Str("key", string(kv.Key)).Int64("revision", int64(kv.ModRevision)).Msg("stored record cannot be read")
+	f.log.Error().Err(err).Str("key", string(kv.Key)).Int64("revision", int64(kv.ModRevision)).
+		Msg("stored record cannot be read")
 }
 
 // zxid resolves z if it is a placeholder for the revision of its key.
@@ -91,10 +94,10 @@ func (f *format1Reader) zxid(z znode.Zxid, kv store.KV) znode.Zxid {
 	return record.ResolveZxid(z, f.meta.Base, int64(kv.ModRevision))
 }
 
-// setCounters fills in the child counters. A stored counter is wrong if an expired lease has deleted children. The time
-// of that is unknown, so the parent's Pzxid becomes last.
-func (f *format1Reader) setCounters(last znode.Zxid) {
-	stated, children := map[znode.Path]int32{}, map[znode.Path]int32{}
+// fillCounters fills in the child counters. A stored counter is wrong if an expired lease has deleted children. The
+// time of that is unknown, so the parent's Pzxid becomes last.
+func (f *format1Reader) fillCounters(last znode.Zxid) {
+	storedChildren, children := map[znode.Path]int32{}, map[znode.Path]int32{}
 	for _, kv := range f.deferred {
 		if kind, p, _ := record.ParseKey(string(kv.Key)); kind == record.KindCounter && f.nodes[p] != nil {
 			c, err := record.DecodeCounter(kv.Value)
@@ -103,7 +106,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 				continue
 			}
 			n := f.nodes[p]
-			stated[p], n.Creates, n.Pzxid = c.Children, c.Creates, max(n.Pzxid, f.zxid(c.Pzxid, kv))
+			storedChildren[p], n.Creates, n.Pzxid = c.Children, c.Creates, max(n.Pzxid, f.zxid(c.Pzxid, kv))
 		}
 	}
 	for p, n := range f.nodes {
@@ -115,7 +118,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 		}
 	}
 	for p, n := range f.nodes {
-		is, known := stated[p]
+		is, known := storedChildren[p]
 		if !known {
 			n.Creates = max(n.Creates, children[p])
 		}
@@ -126,7 +129,7 @@ func (f *format1Reader) setCounters(last znode.Zxid) {
 }
 
 // setDepartures fills in the arrivals and departures. If a znode is gone and has no departure, its lease has expired.
-// An orphan leaves now: its owner may have worked for long after the snapshot.
+// The departure of an orphan is dated now, because its owner may have worked for long after the snapshot.
 func (f *format1Reader) setDepartures() {
 	for _, kv := range f.deferred {
 		s, ok := record.ParseEphemeral(string(kv.Key))

@@ -16,12 +16,15 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file writes a complete tree into a store that has none: for a new quorum, a restore, an import or a conversion.
+// The pages are written first, and one final transaction makes them the tree.
+
 // Image is a complete tree, ready to be written to a store that has no tree in the current format.
 type Image struct {
-	view  *View
-	last  znode.Zxid // the last zxid that the tree has used
-	items int        // the number of items that Pages has yielded
-	empty bool       // it comes from NewTree
+	view      *View
+	last      znode.Zxid // the last zxid that the tree has used
+	itemsDone int        // the number of items that Pages has yielded
+	empty     bool       // it comes from NewTree
 	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits View.Offices.
 	Copy bool
 }
@@ -41,7 +44,9 @@ func NewTree() *Image {
 
 // ImageOf returns a tree with the given znodes and sessions. last is the zxid that precedes the first record, which
 // First or FirstAt creates.
-func ImageOf(nodes iter.Seq2[znode.Path, tree.Node], sessions map[znode.SessionID]*record.Session, last znode.Zxid) *Image {
+func ImageOf(
+	nodes iter.Seq2[znode.Path, tree.Node], sessions map[znode.SessionID]*record.Session, last znode.Zxid,
+) *Image {
 	c := newContents()
 	for p, n := range nodes {
 		c.add(p, &n)
@@ -56,7 +61,7 @@ func (i *Image) Znodes() int { return len(i.view.nodes) }
 // Done returns the progress of Pages, in percent.
 func (i *Image) Done() int {
 	v := i.view
-	return 100 * i.items / max(len(v.nodes)+len(v.sessions)+len(v.arrivals)+len(v.departures), 1)
+	return 100 * i.itemsDone / max(len(v.nodes)+len(v.sessions)+len(v.arrivals)+len(v.departures), 1)
 }
 
 // Pages yields the puts that store the tree: its pages and, unless Copy is set, View.Offices. They may be committed
@@ -72,7 +77,7 @@ func (i *Image) Pages() iter.Seq[store.Op] {
 			}
 		}
 		v.head.Zxid = i.last
-		v.pages.parts = []part{{first: 1}}
+		v.pages.parts = []part{{firstMissing: 1}}
 		for name := znode.Zxid(1); ; name++ {
 			at, first := v.pages.oldest()
 			if first == 0 {
@@ -83,7 +88,7 @@ func (i *Image) Pages() iter.Seq[store.Op] {
 				return
 			}
 			v.pages.addPage(name, p)
-			i.items += len(p.Items)
+			i.itemsDone += len(p.Items)
 		}
 	}
 }
@@ -117,7 +122,7 @@ func (v *View) Offices() []store.Op {
 		for _, p := range v.Ephemerals(id) {
 			if p.Office() {
 				n := v.nodes[p]
-				ops = append(ops, officeOp(p, n.Czxid, &n.Node.Node))
+				ops = append(ops, registrationOp(p, n.Czxid, &n.Node.Node))
 			}
 		}
 	}
@@ -128,14 +133,14 @@ func (v *View) Offices() []store.Op {
 func Ops(r *record.Record, offices []tree.Office) []store.Op {
 	ops := r.Ops()
 	for _, o := range offices {
-		ops = append(ops, officeOp(o.Path, o.Czxid, o.Node))
+		ops = append(ops, registrationOp(o.Path, o.Czxid, o.Node))
 	}
 	return ops
 }
 
-// officeOp returns the op that puts record.OfficeKey for the znode n, which was created at p with czxid. If n is nil,
-// the op deletes the key.
-func officeOp(p znode.Path, czxid znode.Zxid, n *record.Node) store.Op {
+// registrationOp returns the op that puts record.OfficeKey for the znode n, which was created at p with czxid. If n is
+// nil, the op deletes the key.
+func registrationOp(p znode.Path, czxid znode.Zxid, n *record.Node) store.Op {
 	op := store.Op{Key: store.Key(record.OfficeKey(p, czxid)), Delete: n == nil}
 	if n != nil {
 		op.Value = record.AppendNode(nil, *n)
@@ -152,12 +157,12 @@ func NextZxid(last znode.Zxid, now time.Time) znode.Zxid {
 // ZxidTimeShift is the base-2 logarithm of how many zxids can be used per second without running ahead of the clock.
 const ZxidTimeShift = 20
 
-// ZxidsPerDay is by how much the clock raises zxids in a day.
+// ZxidsPerDay is the amount by which clock-derived zxids rise in a day.
 const ZxidsPerDay znode.Zxid = 24 * 60 * 60 << ZxidTimeShift
 
-// ZxidJump is by how much zxids rise at least when hquorum replaces a ZooKeeper. Each election adds an epoch to that
-// ZooKeeper's zxids, and it refuses hquorum's clients until it has caught up. The jump is less than ZxidsPerDay, so
-// whatever raises zxids by a day also covers a jump that it has missed.
+// ZxidJump is the minimum amount by which zxids rise when hquorum replaces a ZooKeeper. Each election adds an epoch to
+// that ZooKeeper's zxids, and it refuses hquorum's clients until it has caught up. The jump is less than ZxidsPerDay,
+// so whatever raises zxids by a day also covers a jump that it has missed.
 const ZxidJump znode.Zxid = 20 << 32
 
 // Write stores the tree with zxids above floor, in several transactions that each check compares. It calls progress

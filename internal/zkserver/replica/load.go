@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file builds a tree from a full read of the store, and brings the replica up to date with it: by applying the
+// records that it has missed if the log still has them, and otherwise by replacing the tree.
+
 // ErrFormat means that the store has one key per znode, and must be converted first.
 var ErrFormat = errors.New("the tree is in the format before the log")
 
@@ -28,8 +31,8 @@ func (r *Replica) Load(load func(each func(store.KV) error) (store.Revision, err
 // Loaded is the content of the store at one revision.
 type Loaded struct {
 	*loader
-	rev     store.Revision
-	started store.Revision // the tree's revision when Read began
+	rev      store.Revision
+	startRev store.Revision // the tree's revision when Read began
 }
 
 // Zxid returns the last zxid in l.
@@ -107,7 +110,7 @@ type loader struct {
 	head        record.Head
 	headRev     store.Revision
 	metadata    []store.Event // keys outside the log, such as the servers and their secret
-	recent      []record.Head // the heads of the records in the log
+	recentHeads []record.Head // the heads of the records in the log
 	from        znode.Zxid    // the tree's last zxid when Read began; 0 if there was no tree
 	hasMeta     bool
 	journal     bool // the store may lack records that the tree has
@@ -203,10 +206,11 @@ func (l *loader) replay() error {
 		case err != nil:
 			return unreadable(kv.Key, err)
 		case i > 0 && r.Before != last:
-			return fmt.Errorf("%w: a record is missing between 0x%x and 0x%x", record.ErrDamaged, int64(last), int64(r.Before))
+			return fmt.Errorf("%w: a record is missing between 0x%x and 0x%x", record.ErrDamaged, int64(last),
+				int64(r.Before))
 		}
 		last = r.Zxid
-		l.recent = append(l.recent, r.Head)
+		l.recentHeads = append(l.recentHeads, r.Head)
 		if l.from != 0 && r.Zxid > l.from {
 			l.missed = append(l.missed, r)
 		}
@@ -221,7 +225,8 @@ func (l *loader) replay() error {
 		}
 	}
 	if len(l.log) > 0 && last != l.head.Zxid {
-		return fmt.Errorf("%w: the log ends at 0x%x, and not at 0x%x", record.ErrDamaged, int64(last), int64(l.head.Zxid))
+		return fmt.Errorf("%w: the log ends at 0x%x, and not at 0x%x", record.ErrDamaged, int64(last),
+			int64(l.head.Zxid))
 	}
 	l.log = nil
 	return nil
@@ -230,7 +235,7 @@ func (l *loader) replay() error {
 // recordsAfter returns the records that follow h, which must be the tree's head when Read began, or a later one. ok is
 // false if the log does not contain h.
 func (l *loader) recordsAfter(h record.Head) (records []*record.Record, ok bool) {
-	if h != l.head && !slices.Contains(l.recent, h) {
+	if h != l.head && !slices.Contains(l.recentHeads, h) {
 		return nil, false
 	}
 	at := slices.IndexFunc(l.missed, func(r *record.Record) bool { return r.Zxid > h.Zxid })
@@ -243,7 +248,7 @@ func (l *loader) recordsAfter(h record.Head) (records []*record.Record, ok bool)
 // pageLacks reports whether the page that holds p lacks the change at zxid. If so, it marks that part as changed.
 func (l *loader) pageLacks(p record.Position, zxid znode.Zxid) bool {
 	holder := &l.pages.parts[l.pages.find(p)]
-	if holder.at >= zxid {
+	if holder.includedZxid >= zxid {
 		return false
 	}
 	holder.markChanged(zxid)
@@ -291,7 +296,7 @@ func (r *Replica) adopt(l *Loaded, next *View, answer func(*record.Record) Answe
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	old := r.view
-	if l.rev < old.rev && l.rev >= l.started {
+	if l.rev < old.rev && l.rev >= l.startRev {
 		return true
 	}
 	if r.loaded && l.journal && l.head.Zxid < old.head.Zxid {
@@ -308,9 +313,9 @@ func (r *Replica) adopt(l *Loaded, next *View, answer func(*record.Record) Answe
 		return false
 	default:
 		defer r.fireDifference(old, next, !r.loaded)
-		r.view, r.recent = next, nil
+		r.view, r.recentHeads = next, nil
 		r.digests.clear()
-		for _, h := range l.recent[max(len(l.recent)-minRecentHeads, 0):] {
+		for _, h := range l.recentHeads[max(len(l.recentHeads)-minRecentHeads, 0):] {
 			r.addRecent(h)
 		}
 	}
@@ -349,7 +354,7 @@ func (r *Replica) loadMetadata(l *Loaded) {
 		r.source.Store(nil)
 	}
 	if !has(record.ReturnKey) {
-		r.former.Store(nil)
+		r.formerEnsemble.Store(nil)
 	}
 	for i := range l.metadata {
 		r.applyMetadata(&l.metadata[i])

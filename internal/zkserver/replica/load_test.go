@@ -28,7 +28,7 @@ func TestFirstLoadIsSilent(t *testing.T) {
 	}
 }
 
-func TestLoadFails(t *testing.T) {
+func TestFailedLoadLeavesTheTreeUnchanged(t *testing.T) {
 	w := newWorld(t)
 	p := loaded(t, w)
 	w.must(p, create("/a"), create("/b"))
@@ -77,7 +77,7 @@ func TestLoadFails(t *testing.T) {
 	same(t, "loaded after all", p, loaded(t, w))
 }
 
-func TestReloadTellsTheDifference(t *testing.T) {
+func TestReloadFiresEventsForTheDifference(t *testing.T) {
 	w := newWorld(t)
 	p, late := loaded(t, w), loaded(t, w)
 	for _, op := range []tree.Op{open(1), open(2), open(3), create("/gone"), create("/gone/x"), create("/same"), create("/same/x"),
@@ -131,7 +131,7 @@ func TestReloadIsOvertaken(t *testing.T) {
 	}
 }
 
-func TestStoreGoesBack(t *testing.T) {
+func TestLoadFollowsARestoredStore(t *testing.T) {
 	w := newWorld(t)
 	p := loaded(t, w)
 	w.must(p, create("/a"))

@@ -8,6 +8,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file gives access to what the replica knows besides the tree: the keys outside the log, and the heads of recent
+// records.
+
 // Servers returns the registration of each live server, by id.
 func (r *Replica) Servers() map[string]string {
 	r.mu.RLock()
@@ -42,7 +45,7 @@ func (r *Replica) setProvenance(e *store.Event) {
 	}
 }
 
-// Provenance returns what cannot have come from this tree.
+// Provenance returns the stored description of which zxids and sessions cannot have come from this tree.
 func (r *Replica) Provenance() record.Provenance {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -66,12 +69,12 @@ func (r *Replica) setSource(e *store.Event) {
 func (r *Replica) Source() *record.CopySource { return r.source.Load() }
 
 // CanReturn reports whether the tree can still be moved back to ZooKeeper. It does not lock.
-func (r *Replica) CanReturn() bool { return r.former.Load() != nil }
+func (r *Replica) CanReturn() bool { return r.formerEnsemble.Load() != nil }
 
 // Former returns the servers of the ZooKeeper ensemble from which the tree was moved, as listed in its zoo.cfg. The
 // result is empty if they are unknown or CanReturn is false. Former does not lock.
 func (r *Replica) Former() string {
-	if servers := r.former.Load(); servers != nil {
+	if servers := r.formerEnsemble.Load(); servers != nil {
 		return *servers
 	}
 	return ""
@@ -98,20 +101,20 @@ const minRecentHeads = 256
 
 // addRecent remembers the head of an applied record.
 func (r *Replica) addRecent(h record.Head) {
-	if len(r.recent) == 2*minRecentHeads {
-		r.recent = append(r.recent[:0], r.recent[minRecentHeads:]...)
+	if len(r.recentHeads) == 2*minRecentHeads {
+		r.recentHeads = append(r.recentHeads[:0], r.recentHeads[minRecentHeads:]...)
 	}
-	r.recent = append(r.recent, h)
+	r.recentHeads = append(r.recentHeads, h)
 }
 
 // HasRecord reports whether the log contains the record with head h. The tree must have reached h.Zxid. known is false
-// if the record is too old to tell.
+// if the record is too old to be checked.
 func (r *Replica) HasRecord(h record.Head) (written, known bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	for i := len(r.recent) - 1; i >= 0; i-- {
-		if r.recent[i].Zxid <= h.Zxid {
-			return r.recent[i] == h, true
+	for i := len(r.recentHeads) - 1; i >= 0; i-- {
+		if r.recentHeads[i].Zxid <= h.Zxid {
+			return r.recentHeads[i] == h, true
 		}
 	}
 	return false, false

@@ -9,35 +9,37 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file changes single znodes, and keeps the View's indexes, sums and quotas consistent with them.
+
 // node is a znode in the tree. The tree.Node that readers get is immutable: a change replaces it.
 type node struct {
 	*tree.Node
 	parent   *node    // nil for the root
 	children *listing // nil if there are none
 	acl      *sharedACL
-	// content caches contentHash, so that adding a child does not hash the data again.
-	content uint64
-	// usage is that of the znode and its descendants, so that no question about it needs a walk under the lock.
+	// contentHash caches contentHash, so that adding a child does not hash the data again.
+	contentHash uint64
+	// usage sums up the znode and its descendants, so that reading it needs no walk under the lock.
 	usage quota.Usage
 }
 
-// count adds a change of n to its usage, and to that of its ancestors.
-func (n *node) count(change quota.Usage) {
+// addUsage adds change to the usage of n and of all its ancestors.
+func (n *node) addUsage(change quota.Usage) {
 	for ; n != nil && change != (quota.Usage{}); n = n.parent {
 		n.usage = n.usage.Add(change)
 	}
 }
 
-// change replaces the znode n at p with a copy whose data or ACL do has modified, and updates the digest.
+// change replaces the znode n at p with a copy, lets do modify the data or the ACL of the copy, and updates the digest.
 func (v *View) change(p znode.Path, n *node, do func(*tree.Node)) {
 	v.digest -= n.hash()
 	next := *n.Node
 	do(&next)
-	n.Node, n.content = &next, contentHash(p, &next.Node)
+	n.Node, n.contentHash = &next, contentHash(p, &next.Node)
 	v.digest += n.hash()
 }
 
-// create adds a znode, and takes ownership of is. The caller must add it to its parent's children.
+// create adds a znode, and takes ownership of the tree.Node. The caller must add it to its parent's children.
 func (v *View) create(p znode.Path, is *tree.Node, parent *node) *node {
 	n := &node{Node: is, parent: parent}
 	v.nodes[p] = n
@@ -48,9 +50,9 @@ func (v *View) create(p znode.Path, is *tree.Node, parent *node) *node {
 // index adds a new znode to the view's sums and indexes.
 func (v *View) index(p znode.Path, n *node) {
 	v.size += int64(len(p) + len(n.Data))
-	n.count(quota.Of(n.Data))
+	n.addUsage(quota.Of(n.Data))
 	v.shareACL(n)
-	n.content = contentHash(p, &n.Node.Node)
+	n.contentHash = contentHash(p, &n.Node.Node)
 	v.digest += n.hash()
 	v.indexOwner(p, n.Owner)
 }
@@ -66,7 +68,7 @@ func (v *View) shareACL(n *node) {
 // setData replaces the data of the znode n at p.
 func (v *View) setData(p znode.Path, n *node, c *record.Change, zxid znode.Zxid, now int64) {
 	v.size += int64(len(c.Data) - len(n.Data))
-	n.count(quota.Of(c.Data).Minus(quota.Of(n.Data)))
+	n.addUsage(quota.Of(c.Data).Minus(quota.Of(n.Data)))
 	v.change(p, n, func(next *tree.Node) { next.SetData(c.Data, zxid, now) })
 }
 
@@ -81,7 +83,7 @@ func (v *View) remove(p znode.Path, n *node) {
 	delete(v.nodes, p)
 	v.digest -= n.hash()
 	v.size -= int64(len(p) + len(n.Data))
-	n.count(quota.Usage{}.Minus(quota.Of(n.Data)))
+	n.addUsage(quota.Usage{}.Minus(quota.Of(n.Data)))
 	v.removeQuota(p)
 	v.unindexOwner(p, n.Owner)
 	v.acls.release(n.acl)
@@ -97,7 +99,7 @@ func (v *View) indexOwner(p znode.Path, o znode.Owner) {
 			v.ephemerals[o.Session()] = l
 		}
 		if l.insert(string(p)) {
-			v.ephemeral++
+			v.ephemeralCount++
 		}
 	case znode.Container:
 		v.containers[p] = struct{}{}
@@ -113,7 +115,7 @@ func (v *View) unindexOwner(p znode.Path, o znode.Owner) {
 	case znode.Ephemeral:
 		l := v.ephemerals[o.Session()]
 		if l != nil && l.remove(string(p)) {
-			v.ephemeral--
+			v.ephemeralCount--
 			if l.len == 0 {
 				delete(v.ephemerals, o.Session())
 			}

@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file tracks which stored page holds each part of the tree and which changes that page lacks. From that it builds
+// the next page, and finds the pages and records that can be deleted.
+
 // pages tracks which stored page holds which part of the tree, what has changed since, and which records are stored.
 // Every server maintains it, because any server may become the writer.
 type pages struct {
@@ -24,11 +27,12 @@ type pages struct {
 
 // part is a range of positions that share a page and its state.
 type part struct {
-	from record.Position
-	page znode.Zxid // the name of the page that holds the part; 0 if there is none
-	at   znode.Zxid // the last zxid that the page includes
-	// first is the first change that the page lacks, or 0 if it is up to date. last is the part's latest change.
-	first, last znode.Zxid
+	from         record.Position
+	page         znode.Zxid // the name of the page that holds the part; 0 if there is none
+	includedZxid znode.Zxid // the last zxid that the page includes
+	// firstMissing is the first change that the page lacks, or 0 if it is up to date. lastChange is the part's latest
+	// change.
+	firstMissing, lastChange znode.Zxid
 }
 
 // storedRecord describes a record in the store.
@@ -49,19 +53,19 @@ func (s *pages) find(p record.Position) int {
 func (s *pages) markChanged(p record.Position, zxid znode.Zxid) { s.parts[s.find(p)].markChanged(zxid) }
 
 func (t *part) markChanged(zxid znode.Zxid) {
-	if t.first == 0 {
-		t.first = zxid
+	if t.firstMissing == 0 {
+		t.firstMissing = zxid
 	}
-	t.last = zxid
+	t.lastChange = zxid
 }
 
 // markAllChanged records that the zxids from first to last may have changed any part.
 func (s *pages) markAllChanged(first, last znode.Zxid) {
 	for i := range s.parts {
-		if t := &s.parts[i]; t.first == 0 {
-			t.first = first
+		if t := &s.parts[i]; t.firstMissing == 0 {
+			t.firstMissing = first
 		}
-		s.parts[i].last = last
+		s.parts[i].lastChange = last
 	}
 }
 
@@ -79,12 +83,12 @@ func (s *pages) splitAt(p record.Position) int {
 // addPage records that page p is stored under name. It needs only the page's head.
 func (s *pages) addPage(name znode.Zxid, p *record.Page) {
 	from, to := s.span(p)
-	t := part{from: p.From, page: name, at: p.At}
+	t := part{from: p.From, page: name, includedZxid: p.At}
 	for _, old := range s.parts[from:to] {
-		t.last = max(t.last, old.last)
+		t.lastChange = max(t.lastChange, old.lastChange)
 	}
-	if t.last > t.at {
-		t.first = t.at + 1
+	if t.lastChange > t.includedZxid {
+		t.firstMissing = t.includedZxid + 1
 	}
 	s.parts = slices.Replace(s.parts, from, to, t)
 	s.bytesSincePage = 0
@@ -122,7 +126,7 @@ func (s *pages) dropRecord(zxid znode.Zxid) {
 // if all pages are up to date.
 func (s *pages) oldest() (at int, first znode.Zxid) {
 	for i := range s.parts {
-		if f := s.parts[i].first; f != 0 && (first == 0 || f < first) {
+		if f := s.parts[i].firstMissing; f != 0 && (first == 0 || f < first) {
 			at, first = i, f
 		}
 	}
@@ -189,7 +193,7 @@ func (v *View) page(at, full int) (p *record.Page, size int) {
 	s := &v.pages
 	p = &record.Page{At: v.head.Zxid, From: s.parts[at].from}
 	end := min(at+maxJoinedParts, len(s.parts))
-	for at++; at < end && s.parts[at].first != 0; at++ {
+	for at++; at < end && s.parts[at].firstMissing != 0; at++ {
 	}
 	if at < len(s.parts) {
 		p.To = s.parts[at].from
@@ -241,7 +245,8 @@ func (v *View) items(from record.Position) iter.Seq[record.Item] {
 			return
 		}
 		for _, s := range sortedKeys(v.sessions, from, record.PositionOfSession) {
-			if !yield(record.Item{Change: record.Change{Kind: record.SessionSet, ID: s.key, Session: v.sessions[s.key]}}) {
+			change := record.Change{Kind: record.SessionSet, ID: s.key, Session: v.sessions[s.key]}
+			if !yield(record.Item{Change: change}) {
 				return
 			}
 		}

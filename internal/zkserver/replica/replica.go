@@ -25,7 +25,7 @@ type Hooks struct {
 	// Session reports the new state of a session, or that it has ended if rec is nil. It is called after all events and
 	// answers of the record.
 	Session func(id znode.SessionID, rec *record.Session)
-	// Departed reports why a noted ephemeral znode is gone. If the same record deletes the znode, Departed is called
+	// Departed reports why a tracked ephemeral znode is gone. If the same record deletes the znode, Departed is called
 	// before the EventDeleted.
 	Departed func(s record.Ephemeral, d *record.Departure)
 	// Applied reports a transaction that was applied. numbers has one entry per change: for a new znode, how many
@@ -41,33 +41,48 @@ type Hooks struct {
 type Replica struct {
 	log   zerolog.Logger
 	hooks Hooks
+	// journal is the value that record.MetaKey has while the tree may be ahead of the store, or nil. Only SetJournal
+	// writes it, without a lock.
+	journal []byte
 
-	mu          sync.RWMutex
+	// mu guards the following fields, and everything in view. Apply and Adopt hold it for writing, also while they call
+	// hooks, so a reader sees the tree only between two records.
+	mu sync.RWMutex
+	// view is never nil. Apply changes it in place, and Adopt replaces it if the log does not continue from its head.
 	view        *View
-	loaded      bool
-	format1Keys bool
-	resultNodes []*tree.Node      // the resulting nodes of the transaction being applied
-	numbersBuf  []int32           // scratch space for Hooks.Applied
-	sessions    []sessionChange   // the session changes of the record being applied
-	paths       []znode.Path      // scratch space for prefetch
-	lastParent  lastParent        // within the record being applied
-	servers     map[string]string // the registration of each server, by id
+	loaded      bool // Adopt has installed a tree; never reset
+	format1Keys bool // the last load found keys in format 1
+	// recentHeads holds the heads of the last applied records, oldest first and without a gap. Once the tree is loaded,
+	// the last one is view.head.
+	recentHeads []record.Head
+	servers     map[string]string // the registration of each live server, by id
 	secret      *record.Secret    // nil if the store has none
-	recent      []record.Head     // the heads of the most recent records, oldest first
-	journal     []byte            // the value of record.MetaKey while the tree may be ahead of the store
-	turns       atomic.Pointer[[]string]
-	source      atomic.Pointer[record.CopySource]
-	former      atomic.Pointer[string]
 	provenance  record.Provenance
 
-	// These mirror the view's position for lock-free reads. They are written under mu.
+	// These are scratch space for the record being applied, and mean nothing between records. mu guards them.
+	resultNodes    []*tree.Node    // the resulting nodes of the current transaction
+	numbersBuf     []int32         // for Hooks.Applied
+	sessionChanges []sessionChange // reported to Hooks.Session at the end of the record
+	paths          []znode.Path    // for prefetch
+	lastParent     lastParent
+
+	// These mirror keys outside the log. They are written under mu and read without it, so the values that they point
+	// to are never modified.
+	turns          atomic.Pointer[[]string]          // the servers that have a record.TurnKey
+	source         atomic.Pointer[record.CopySource] // record.SourceKey; nil if it does not exist
+	formerEnsemble atomic.Pointer[string]            // record.ReturnKey; nil if it does not exist
+
+	// rev and zxid mirror the view's position for lock-free reads. publish writes them under mu once a whole record has
+	// been applied, so the hooks and the Answer that Apply calls still see the previous position.
 	rev  atomic.Int64
 	zxid atomic.Int64
-	seen atomic.Int64 // see Seen
+	// seenRev is the revision up to which Watch or a load has delivered every change. It is less than rev while this
+	// server's own records, which are applied when Commit returns, have not come through Watch.
+	seenRev atomic.Int64
 
-	waiters waiters
-	digests digests
-	copying chan struct{} // full during ReserveCopy; capacity 1
+	waiters  waiters       // has its own mutex; woken after mu is released
+	digests  digests       // has its own mutex, which is taken after mu
+	copySlot chan struct{} // capacity 1; full while a caller holds the reservation of ReserveCopy
 }
 
 // New returns an empty Replica at revision 0.
@@ -88,7 +103,7 @@ func New(log zerolog.Logger, hooks Hooks) *Replica {
 		hooks.Replaced = func(*View) {}
 	}
 	return &Replica{
-		log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copying: make(chan struct{}, 1),
+		log: log, hooks: hooks, view: newView(), servers: map[string]string{}, copySlot: make(chan struct{}, 1),
 	}
 }
 
@@ -104,8 +119,8 @@ func (r *Replica) View(fn func(v *View)) {
 // again. The error is ctx's.
 func (r *Replica) ReserveCopy(ctx context.Context) (release func(), err error) {
 	select {
-	case r.copying <- struct{}{}:
-		return func() { <-r.copying }, nil
+	case r.copySlot <- struct{}{}:
+		return func() { <-r.copySlot }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -116,10 +131,10 @@ func (r *Replica) Revision() store.Revision { return store.Revision(r.rev.Load()
 
 // Seen returns the revision up to which the replica knows every change of the store, including keys outside the log.
 // The tree itself may be further ahead, by this server's own records. Seen does not lock.
-func (r *Replica) Seen() store.Revision { return store.Revision(r.seen.Load()) }
+func (r *Replica) Seen() store.Revision { return store.Revision(r.seenRev.Load()) }
 
 // MarkSeen records that the store's Watch has delivered every change up to rev.
-func (r *Replica) MarkSeen(rev store.Revision) { r.seen.Store(int64(rev)) }
+func (r *Replica) MarkSeen(rev store.Revision) { r.seenRev.Store(int64(rev)) }
 
 // Zxid returns the last zxid. It does not lock.
 func (r *Replica) Zxid() znode.Zxid { return znode.Zxid(r.zxid.Load()) }

@@ -13,23 +13,30 @@ import (
 
 var _ tree.View = (*View)(nil)
 
-// View is the tree behind the last record that was applied. It is a tree.View.
+// View is the tree as of the last applied record. It implements tree.View. Replica.mu guards all fields of a Replica's
+// View.
 type View struct {
-	nodes      map[znode.Path]*node
-	ephemerals map[znode.SessionID]*listing
-	ephemeral  int // znodes in ephemerals
-	containers map[znode.Path]struct{}
-	ttls       map[znode.Path]struct{}
-	quotas     map[znode.Path]*quotaState // by whose quota it is
+	// nodes holds every znode. The parent of each, except the root, is there too and lists it as a child.
+	nodes map[znode.Path]*node
 	sessionData
-	acls   acls
-	size   int64 // bytes of paths and data
-	pages  pages
-	digest uint64 // the sum of the hashes of all znodes
 
-	head    record.Head    // of the last record
-	headRev store.Revision // the ModRevision of record.HeadKey, which has it
-	rev     store.Revision
+	// These are derived from nodes, and are updated with each change.
+	ephemerals     map[znode.SessionID]*listing // the paths by owner; no listing is empty
+	ephemeralCount int                          // the number of paths in ephemerals
+	containers     map[znode.Path]struct{}
+	ttls           map[znode.Path]struct{}
+	quotas         map[znode.Path]*quotaState // by the path of the subtree to which the quota applies
+	acls           acls
+	size           int64  // the bytes of all paths and data
+	digest         uint64 // the sum of the hashes of all znodes
+
+	pages pages
+
+	head record.Head // the head of the last applied record
+	// headRev is the ModRevision of record.HeadKey. That key holds head, unless the last records are only in the
+	// journal.
+	headRev store.Revision
+	rev     store.Revision // the highest revision that was applied
 }
 
 func newView() *View {
@@ -44,8 +51,7 @@ func newView() *View {
 	}
 }
 
-// Node returns the znode at p, nil if there is none. It is never modified, also
-// after the View.
+// Node returns the znode at p, or nil if there is none. The result is immutable, and stays valid after the View.
 func (v *View) Node(p znode.Path) *tree.Node {
 	n := v.nodes[p]
 	switch {
@@ -57,8 +63,7 @@ func (v *View) Node(p znode.Path) *tree.Node {
 	return n.Node
 }
 
-// Children returns the names of p's children, sorted; nil if there is no znode
-// or no child. The slice is the caller's.
+// Children returns the sorted names of p's children, or nil if p does not exist or has none. The caller owns the slice.
 func (v *View) Children(p znode.Path) []string {
 	if n := v.nodes[p]; n != nil {
 		return listed[string](n.children)
@@ -66,9 +71,8 @@ func (v *View) Children(p znode.Path) []string {
 	return nil
 }
 
-// AppendChildren writes the names of p's children behind dst, sorted, as a reply
-// to getChildren carries them: a vector of strings, empty if there is no znode or
-// no child (zookeeper.jute, GetChildrenResponse).
+// AppendChildren appends the sorted names of p's children to dst, encoded as in a getChildren response: a vector of
+// strings, which is empty if p does not exist or has no children (zookeeper.jute, GetChildrenResponse).
 func (v *View) AppendChildren(dst []byte, p znode.Path) []byte {
 	var l *listing
 	if n := v.nodes[p]; n != nil {
@@ -80,7 +84,7 @@ func (v *View) AppendChildren(dst []byte, p znode.Path) []byte {
 // AllChildrenNumber returns the number of p's descendants (DataTree.getAllChildrenNumber).
 func (v *View) AllChildrenNumber(p znode.Path) int { return max(int(v.usage(p).Count)-1, 0) }
 
-// Nodes goes through all znodes, in no order.
+// Nodes yields all znodes, in no particular order.
 func (v *View) Nodes() iter.Seq2[znode.Path, *tree.Node] {
 	return func(yield func(znode.Path, *tree.Node) bool) {
 		for p, n := range v.nodes {
@@ -91,14 +95,13 @@ func (v *View) Nodes() iter.Seq2[znode.Path, *tree.Node] {
 	}
 }
 
-// Session returns a session's record, nil if there is none. It is never
-// modified, also after the View.
+// Session returns a session's record, or nil if there is none. The result is immutable, and stays valid after the View.
 func (v *View) Session(id znode.SessionID) *record.Session { return v.sessions[id] }
 
-// Sessions goes through all sessions, in no order.
+// Sessions yields all sessions, in no particular order.
 func (v *View) Sessions() iter.Seq2[znode.SessionID, *record.Session] { return maps.All(v.sessions) }
 
-// ACLs goes through all lists that znodes have but the open one, in no order.
+// ACLs yields each distinct ACL that a znode has, except the open ACL, in no particular order.
 func (v *View) ACLs() iter.Seq[[]znode.ACL] {
 	return func(yield func([]znode.ACL) bool) {
 		for _, shared := range v.acls.known {
@@ -112,8 +115,7 @@ func (v *View) ACLs() iter.Seq[[]znode.ACL] {
 // SessionCount returns the number of sessions.
 func (v *View) SessionCount() int { return len(v.sessions) }
 
-// Ephemerals returns the paths of a session's ephemeral znodes, sorted. The
-// slice is the caller's.
+// Ephemerals returns the paths of a session's ephemeral znodes, sorted. The caller owns the slice.
 func (v *View) Ephemerals(id znode.SessionID) []znode.Path {
 	return listed[znode.Path](v.ephemerals[id])
 }
@@ -121,10 +123,10 @@ func (v *View) Ephemerals(id znode.SessionID) []znode.Path {
 // EphemeralOwners returns the sessions that have ephemeral znodes, sorted.
 func (v *View) EphemeralOwners() []znode.SessionID { return slices.Sorted(maps.Keys(v.ephemerals)) }
 
-// Containers goes through the container znodes, in no order.
+// Containers yields the container znodes, in no particular order.
 func (v *View) Containers() iter.Seq2[znode.Path, *tree.Node] { return v.each(v.containers) }
 
-// TTLs goes through the znodes with a time to live, in no order.
+// TTLs yields the znodes with a time to live, in no particular order.
 func (v *View) TTLs() iter.Seq2[znode.Path, *tree.Node] { return v.each(v.ttls) }
 
 func (v *View) each(paths map[znode.Path]struct{}) iter.Seq2[znode.Path, *tree.Node] {
@@ -137,29 +139,28 @@ func (v *View) each(paths map[znode.Path]struct{}) iter.Seq2[znode.Path, *tree.N
 	}
 }
 
-// Arrivals goes through what is noted of the ephemeral znodes that are there, in no order.
+// Arrivals yields who created each tracked ephemeral znode that exists, in no particular order.
 func (v *View) Arrivals() iter.Seq2[record.Ephemeral, *record.Arrival] { return maps.All(v.arrivals) }
 
-// Arrival returns what is noted of one of them, nil if nothing is.
+// Arrival returns who created a tracked ephemeral znode, or nil if that is not recorded.
 func (v *View) Arrival(s record.Ephemeral) *record.Arrival { return v.arrivals[s] }
 
-// Departures goes through the noted znodes that are gone, in no order.
+// Departures yields why each tracked ephemeral znode that is gone was deleted, in no particular order.
 func (v *View) Departures() iter.Seq2[record.Ephemeral, *record.Departure] {
 	return maps.All(v.departures)
 }
 
-// Departure returns why one of them is gone, nil if that is not known.
+// Departure returns why a tracked ephemeral znode was deleted, or nil if that is not known.
 func (v *View) Departure(s record.Ephemeral) *record.Departure { return v.departures[s] }
 
-// NodeCount returns the number of znodes as ZooKeeper counts them in mntr: the
-// root twice, once under its alias "".
+// NodeCount returns the number of znodes as ZooKeeper counts them in mntr: the root counts twice, once under its alias
+// "".
 func (v *View) NodeCount() int { return len(v.nodes) + 1 }
 
 // EphemeralCount returns the number of ephemeral znodes.
-func (v *View) EphemeralCount() int { return v.ephemeral }
+func (v *View) EphemeralCount() int { return v.ephemeralCount }
 
-// DataSize returns the bytes of all paths and data
-// (DataTree.cachedApproximateDataSize).
+// DataSize returns the total size in bytes of all paths and data (DataTree.cachedApproximateDataSize).
 func (v *View) DataSize() int64 { return v.size }
 
 // Zxid returns the last zxid.
@@ -168,7 +169,7 @@ func (v *View) Zxid() znode.Zxid { return v.head.Zxid }
 // Revision returns the revision of the store that the tree shows.
 func (v *View) Revision() store.Revision { return v.rev }
 
-// Head returns that of the last record, and the ModRevision of record.HeadKey, which holds it.
+// Head returns the head of the last record, and the ModRevision of record.HeadKey, which holds it.
 func (v *View) Head() (record.Head, store.Revision) { return v.head, v.headRev }
 
 // Walk traverses subtrees, parents first and siblings by name. It may span several Views, between which the tree can
