@@ -238,7 +238,7 @@ func TestVerifyHead(t *testing.T) {
 	}
 }
 
-func TestTables(t *testing.T) {
+func TestDamagedTablesAreDetected(t *testing.T) {
 	signed := checksum.Sign([]byte("\x0a\x05table"))
 	for bit := 8; bit < 8*len(signed); bit++ { // a flip in the tag makes it a message without a checksum
 		all := keys{{Key: "t/hbase//default:a", Value: flipped(signed, bit)}}

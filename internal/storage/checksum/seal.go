@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines the seal and the checksums of keys and tables, and verifies a full read of a store against them.
+
 const (
 	sealVersion = 1
 	sealBytes   = 1 + 4*8 + crc32.Size

@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file wraps a store. It keeps a ledger of the checksums of all covered keys, from which it seals each transaction
+// and verifies each change without reading the store again.
+
 // Store seals what is written through it, and verifies what is read. Its callers never see the seal.
 type Store struct {
 	store.Store
@@ -19,14 +22,14 @@ type Store struct {
 	Digest func() record.Digest
 	// Compare, if set, is called with the digest of each seal after Watch has delivered its change.
 	Compare func(record.Digest)
-	// Deleted, if set, is called when Watch finds that a stranger has deleted covered keys.
+	// Deleted, if set, is called when Watch finds that another program has deleted covered keys.
 	Deleted func(error)
 
-	mu     sync.Mutex
-	ledger *ledger // nil until the first Load
-	// unsealed is the revision of the last commit that changed covered keys without a seal. The ledger learns of such
-	// commits only from Watch or Load.
-	unsealed store.Revision
+	mu     sync.Mutex // guards the remaining fields
+	ledger *ledger    // nil until the first Load
+	// unsealedRev is the revision of the last commit that changed covered keys without a seal. The ledger learns of
+	// such commits only from Watch or Load.
+	unsealedRev store.Revision
 }
 
 // New returns a Store on top of inner. Set its hooks before its first use.
@@ -43,7 +46,7 @@ func (s *Store) Limits() store.Limits {
 // Load implements store.Store. It verifies the data as Verify does.
 func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
 	s.mu.Lock()
-	started := s.unsealed
+	started := s.unsealedRev
 	if s.ledger != nil {
 		started = max(started, s.ledger.rev)
 	}
@@ -57,7 +60,7 @@ func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if rev < started { // the store was restored
-		s.ledger, s.unsealed = nil, 0
+		s.ledger, s.unsealedRev = nil, 0
 	}
 	if s.ledger == nil || s.ledger.rev <= rev {
 		s.ledger = &found.ledger
@@ -69,7 +72,7 @@ func (s *Store) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 // returns record.ErrDamaged instead of delivering a damaged change.
 func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
 	return s.Store.Watch(ctx, from, func(c store.Change) (err error) {
-		if s.strangerDeletes(c) {
+		if s.isForeignDeletion(c) {
 			return s.withholdDeletion(c, emit)
 		}
 		var found *seal
@@ -85,7 +88,7 @@ func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.
 			}
 			c.Events = slices.Delete(c.Events, i, i+1)
 		}
-		if !s.follow(editsOf(c.Events), c.Revision, found) {
+		if !s.advanceLedger(editsOf(c.Events), c.Revision, found) {
 			return fmt.Errorf("%w: revision %d has a wrong checksum", record.ErrDamaged, c.Revision)
 		}
 		if err = emit(c); err == nil && found != nil && s.Compare != nil {
@@ -95,9 +98,9 @@ func (s *Store) Watch(ctx context.Context, from store.Revision, emit func(store.
 	})
 }
 
-// strangerDeletes reports whether c deletes covered keys of a whole tree, and puts none. hquorum never does that: it
-// deletes them together with a new record, or after a restore has replaced the head with its marker.
-func (s *Store) strangerDeletes(c store.Change) bool {
+// isForeignDeletion reports whether c deletes covered keys of a complete tree without putting any. hquorum never does
+// that: it deletes them together with a new record, or after a restore has replaced the head with its marker.
+func (s *Store) isForeignDeletion(c store.Change) bool {
 	if slices.ContainsFunc(c.Events, func(e store.Event) bool { return !e.Delete && covered(e.Key) }) {
 		return false
 	}
@@ -123,7 +126,7 @@ func (s *Store) withholdDeletion(c store.Change, emit func(store.Change) error) 
 	return emit(c)
 }
 
-// recount replaces the ledger after a wrong seal was withdrawn, because this ledger may have produced that seal.
+// recount rebuilds the ledger after a wrong seal was withdrawn, because this ledger may have produced that seal.
 func (s *Store) recount(ctx context.Context) error {
 	s.mu.Lock()
 	s.ledger = nil
@@ -132,8 +135,8 @@ func (s *Store) recount(ctx context.Context) error {
 	return err
 }
 
-// follow advances the ledger to rev. If the edits contradict their seal, it returns false and changes nothing.
-func (s *Store) follow(edits []edit, rev store.Revision, with *seal) bool {
+// advanceLedger advances the ledger to rev. If the edits contradict their seal, it returns false and changes nothing.
+func (s *Store) advanceLedger(edits []edit, rev store.Revision, with *seal) bool {
 	if with != nil && with.change != changeOf(edits) {
 		return false
 	}
@@ -177,7 +180,7 @@ func (s *Store) Commit(ctx context.Context, txn store.Txn) (store.Revision, erro
 	txn.Ops = slices.Concat([]store.Op{{Key: record.SumKey, Value: next.encode()}}, txn.Ops)
 	rev, err := s.Store.Commit(ctx, txn)
 	if err == nil {
-		s.follow(all, rev, &seal{total: total, change: changeOf(all)})
+		s.advanceLedger(all, rev, &seal{total: total, change: changeOf(all)})
 	}
 	return rev, err
 }
@@ -186,7 +189,7 @@ func (s *Store) commitUnsealed(ctx context.Context, txn store.Txn) (store.Revisi
 	rev, err := s.Store.Commit(ctx, txn)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.unsealed = max(s.unsealed, rev)
+	s.unsealedRev = max(s.unsealedRev, rev)
 	return rev, err
 }
 
@@ -208,7 +211,7 @@ func (s *Store) totalAfter(edits []edit, base store.Revision) (total uint64, cur
 	if s.ledger == nil {
 		return 0, false
 	}
-	return s.ledger.totalAfter(edits), s.ledger.headRev >= base && s.ledger.rev >= s.unsealed
+	return s.ledger.totalAfter(edits), s.ledger.headRev >= base && s.ledger.rev >= s.unsealedRev
 }
 
 // Sealed reports whether the last write that this Store knows of has a seal.

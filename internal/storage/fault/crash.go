@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// These errors say nothing about the data.
+// These errors do not mean that the data is damaged.
 var (
-	shortages = []syscall.Errno{
+	resourceErrors = []syscall.Errno{
 		syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS, syscall.ENOLCK, syscall.EAGAIN, syscall.EFBIG,
 	}
 	mountErrors = []syscall.Errno{
@@ -29,11 +29,11 @@ type Crash struct {
 // Error implements error.
 func (c Crash) Error() string { return c.Reason }
 
-// Advise returns an error that tells the operator what to do about a crash of the etcd in dir.
+// Advise returns an error that advises the operator what to do about a crash of the etcd in dir.
 func (c Crash) Advise(dir string) error {
-	says := func(cause syscall.Errno) bool { return strings.Contains(c.Reason, cause.Error()) }
+	mentions := func(cause syscall.Errno) bool { return strings.Contains(c.Reason, cause.Error()) }
 	switch {
-	case says(syscall.ENOSPC), says(syscall.EDQUOT):
+	case mentions(syscall.ENOSPC), mentions(syscall.EDQUOT):
 		return fmt.Errorf("%w: the disk that holds %s is full: free at least %d MiB there, and start again",
 			ErrDir, cmp.Or(c.Journal, dir), LeastRoom>>20)
 	case c.Journal != "":
@@ -41,15 +41,15 @@ func (c Crash) Advise(dir string) error {
 			"if it is lost, start once with --restored and another --journal-dir, "+
 			"which loses the last second of writes",
 			ErrDir, c.Journal, c)
-	case says(syscall.EIO), says(syscall.EROFS):
+	case mentions(syscall.EIO), mentions(syscall.EROFS):
 		return fmt.Errorf("%w: the disk that holds %s fails (%w): move the directory to another one", ErrDir, dir, c)
-	case slices.ContainsFunc(shortages, says):
+	case slices.ContainsFunc(resourceErrors, mentions):
 		return fmt.Errorf("%w: the system denies etcd what it needs for %s (%w): free some memory, or raise this "+
 			"process's limits (ulimit), and start again", ErrDir, dir, c)
-	case slices.ContainsFunc(mountErrors, says):
+	case slices.ContainsFunc(mountErrors, mentions):
 		return fmt.Errorf("%w: the file system that holds %s does not work (%w): check how it is mounted, or move "+
 			"the directory to a local disk", ErrDir, dir, c)
-	case says(syscall.EACCES), says(syscall.EPERM):
+	case mentions(syscall.EACCES), mentions(syscall.EPERM):
 		return fmt.Errorf("%w: %w; run this as the owner of %s, who must own everything in it (chown -R)",
 			ErrDir, c, dir)
 	}

@@ -1,4 +1,6 @@
-// Package fault names what can go wrong with an etcd and its directory. Each error is one line that says what to do.
+// Package fault describes what can go wrong with an etcd and its data directory: the errors, the results of the checks
+// before a server starts (Finding), and the advice for operators after a crash or a loss of data. Each error is one
+// line that explains what to do.
 //
-// It is the only thing that all parts of the backend share, and it depends on none of them.
+// All parts of the backend share this package, and it depends on none of them.
 package fault

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/disk"
 )
 
-// Package backend offers these errors under the same names, and describes them.
+// Package backend exports these errors under the same names, and documents them.
 var (
 	ErrInUse       = errors.New("data directory is in use")
 	ErrDir         = errors.New("data directory cannot be used")
@@ -34,7 +34,7 @@ var ErrReplaced = errors.New("an etcd with another cluster ID has replaced the o
 // database and what is written at the start.
 const LeastRoom = 192 << 20
 
-// Dir says what to do about err, which dir or a file in it has caused.
+// Dir adds advice for the operator to err, which was caused by dir or a file in it.
 func Dir(dir string, err error) error {
 	if _, missing := os.Stat(dir); missing != nil && errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w; create it first, for the user that runs hquorum", ErrDir, err)
@@ -49,7 +49,7 @@ func Dir(dir string, err error) error {
 	return fmt.Errorf("%w: %w", ErrDir, disk.Explain(err))
 }
 
-// NoSpace marks the reason why etcd refuses writes as its alarm NOSPACE.
+// NoSpace wraps the reason why etcd refuses writes, if that reason is its NOSPACE alarm.
 type NoSpace struct{ Reason error }
 
 // Error implements error.
@@ -58,13 +58,13 @@ func (n NoSpace) Error() string { return n.Reason.Error() }
 // Unwrap returns the reason.
 func (n NoSpace) Unwrap() error { return n.Reason }
 
-// Latest holds the current state of a problem that comes and goes. Its zero value holds nil.
+// Latest holds the most recent error of a condition that comes and goes. Its zero value holds nil.
 type Latest struct{ last atomic.Pointer[error] }
 
-// Set replaces the problem. nil means that there is none.
+// Set replaces the error. nil means that there is none.
 func (p *Latest) Set(err error) { p.last.Store(&err) }
 
-// Get returns the problem, or nil.
+// Get returns the error, or nil.
 func (p *Latest) Get() error {
 	if err := p.last.Load(); err != nil {
 		return *err

@@ -4,10 +4,12 @@ import (
 	"fmt"
 )
 
+// This file holds the results of checking an etcd or a directory before a server uses it.
+
 // Verdict is what a Finding means for hquorum.
 type Verdict string
 
-// Package backend offers these verdicts under the same names, and describes them.
+// Package backend exports these verdicts under the same names, and documents them.
 const (
 	Good    Verdict = "ok"
 	Around  Verdict = "worked around"
@@ -16,7 +18,7 @@ const (
 	Refused Verdict = "refused"
 )
 
-// Finding is one thing that was looked at.
+// Finding is the result of one check.
 type Finding struct {
 	Subject, Found string
 	Verdict        Verdict
@@ -35,7 +37,7 @@ func (f Finding) With(v Verdict, note string) Finding {
 	return f
 }
 
-// Refuse returns the first reason not to start, in one line.
+// Refuse returns a one-line error for the first finding that is Refused, or nil if there is none.
 func Refuse(findings []Finding) error {
 	for _, f := range findings {
 		if f.Verdict != Refused {

@@ -6,17 +6,21 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// AcceptRestore says how to continue from a restored etcd.
+// This file words the instructions for an operator whose external etcd has lost data. The source of truth is
+// docs/etcd.md.
+
+// AcceptRestore explains how to continue from a restored etcd.
 const AcceptRestore = "to continue from a restored etcd's older data, stop all servers, and start each once with " +
 	"--restored, which ends all sessions"
 
-// DecideAdvice gives both ways out for a server that has seen writes that etcd lacks, while others serve that etcd.
+// DecideAdvice explains the two remedies for a server that has seen writes that etcd lacks, while other servers are
+// serving from that etcd.
 func DecideAdvice(server string) string {
 	return "if etcd was restored from a backup, start " + server + " once with --restored, which ends all older " +
 		"sessions; if it has used a copy of etcd, as in a rehearsal, remove SEEN from its --data-dir, and restart it"
 }
 
-// LostServer is what the caller knows about a server that has had the tree. Every field is optional.
+// LostServer describes a server from which the tree that etcd has lost can be recovered. Every field is optional.
 type LostServer struct {
 	// History is the directory of its history. Without one, the tree comes from its memory.
 	History   string
@@ -24,7 +28,7 @@ type LostServer struct {
 	Prefix    string
 }
 
-// RescueSteps says how to get the tree from s back into etcd.
+// RescueSteps explains how to get the tree from s back into etcd.
 func RescueSteps(s LostServer) string {
 	const stop = "stop all servers, jobs and Go programs on that etcd"
 	save := "run `hquorum snapshot save tree.snap` on a server that is still running, only then " + stop
@@ -38,7 +42,7 @@ func RescueSteps(s LostServer) string {
 	return save + ", and " + RestoreSteps(s, "tree.snap")
 }
 
-// RestoreSteps says how to replace the tree in the etcd of s with a snapshot.
+// RestoreSteps explains how to replace the tree in the etcd of s with a snapshot.
 func RestoreSteps(s LostServer, file string) string {
 	endpoints, prefix := textfmt.ShellQuote(strings.Join(s.Endpoints, ",")), textfmt.ShellQuote(s.Prefix)
 	return "run `hquorum snapshot restore --etcd-endpoints " + endpoints + " --prefix " + prefix +

@@ -122,7 +122,7 @@ func TestReadErrors(t *testing.T) {
 }
 
 // Append does not return while the disk hangs, so a power loss at that time loses nothing that was acknowledged.
-func TestHang(t *testing.T) {
+func TestAppendWaitsForAHangingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := written(t)
 		r.disk.Latency = func() time.Duration { return time.Hour }
@@ -168,7 +168,7 @@ func TestTornOverOldRecords(t *testing.T) {
 }
 
 // Files can be reused only if they are intact.
-func TestPrepared(t *testing.T) {
+func TestOnlyIntactFilesArePrepared(t *testing.T) {
 	r := written(t)
 	r.disk.Truncate(1, journal.Size-1)
 	files, _ := r.disk.Open()

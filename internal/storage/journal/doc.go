@@ -3,7 +3,8 @@
 //
 // Once Append has returned nil, the record survives a crash of the process or a power loss at any moment. Recover
 // copies each such record to the store exactly once, or reports that it cannot. The caller must ensure that nothing
-// else writes to the files, and that no other server writes to the store.
+// else writes to the files, and that no other server writes to the store. Home locates the files on disk, and opens and
+// recovers them.
 //
 // # Files
 //

@@ -21,24 +21,26 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// Link is the journal's name in the data directory. It is a directory, or a symbolic link into
-// Home.Place.
+// This file keeps a single server's journal in two files on disk, in its data directory or on a disk of their own. A
+// write that has returned is on the disk. A start leaves damaged files as they are until a new journal begins.
+
+// Link is the name of the journal in the data directory. It is a directory, or a symbolic link into Home.Place.
 const Link = "journal"
 
 // Dir returns the directory that holds the journal of the data directory dataDir.
 func Dir(dataDir string) string { return realPath(filepath.Join(dataDir, Link)) }
 
-// HomeStore is what Recover writes to.
+// HomeStore is the store to which Home.Recover writes.
 type HomeStore interface {
 	Store
 	io.Closer
 }
 
-// Home is where a server keeps its journal.
+// Home is the location of a server's journal. Only one goroutine at a time may use it.
 type Home struct {
 	DataDir string
 	Place   string // a directory for the journal outside of DataDir, or ""
-	// Crashed is told of a write that has failed.
+	// Crashed is called when a write fails.
 	Crashed func(fault.Crash)
 	Log     zerolog.Logger
 
@@ -101,8 +103,8 @@ func (h *Home) recover(ctx context.Context, open func(string) (HomeStore, error)
 	return false, err
 }
 
-// CheckHome returns the reason why Recover would fail to recover the last writes in a data directory, or nil. meta and head
-// are the values of those keys in the store.
+// CheckHome returns the reason why Recover would fail to recover the last writes in a data directory, or nil. meta and
+// head are the values of those keys in the store.
 func CheckHome(dataDir string, meta, head []byte) error {
 	if !InUse(meta) {
 		return nil
@@ -220,7 +222,7 @@ func (f journalFiles) prepare(damaged bool) error {
 			continue
 		}
 		if err := file.fill(); err != nil {
-			return errors.Join(err, f[0].Truncate(0), f[1].Truncate(0)) // etcd needs the room
+			return errors.Join(err, f[0].Truncate(0), f[1].Truncate(0)) // etcd needs the space
 		}
 	}
 	return nil
@@ -246,7 +248,7 @@ type journalFile struct {
 	crashed  func(fault.Crash)
 }
 
-// WriteAt implements journal.File.
+// WriteAt implements File.
 func (f *journalFile) WriteAt(b []byte, at int64) (int, error) {
 	if f.direct != nil && !f.buffered {
 		n, err := f.direct.WriteAt(b, at)
@@ -259,7 +261,7 @@ func (f *journalFile) WriteAt(b []byte, at int64) (int, error) {
 	return n, f.report(err)
 }
 
-// Sync implements journal.File. O_DSYNC has done the work, except on macOS. There a write stays in the disk's cache
+// Sync implements File. O_DSYNC has done the work, except on macOS. There a write stays in the disk's cache
 // until F_FULLFSYNC, which os.File.Sync calls.
 func (f *journalFile) Sync() error {
 	if runtime.GOOS != "darwin" {

@@ -14,6 +14,9 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file appends entries to the two files, and encodes and reads single entries. The package documentation has their
+// format.
+
 // File is one of a Journal's files. Writes are aligned to blocks of 4 KiB, both in the file and in memory.
 type File interface {
 	io.ReaderAt
@@ -25,16 +28,27 @@ type File interface {
 // Size is the initial length of a file in bytes. Files are preallocated so that appending does not change their length.
 const Size = 16 << 20
 
-// Journal is a store.Journal in two files.
+// Journal is a store.Journal in two files. It has no lock: only one goroutine at a time, the Committer's, may use it.
 type Journal struct {
 	open   func() ([2]File, error)
-	files  [2]File
-	prefix string
-	id     uint64
-	active int   // the index of the file being written
-	end    int64 // the offset of the next record in that file
-	buf    []byte
-	broken error // the error after which nothing can be appended
+	prefix string // the key prefix of the store
+
+	// Start sets these.
+	files [2]File
+	// id is chosen at random, and is part of every entry. Recover ignores entries with another id, so the files need no
+	// blanking between two runs.
+	id uint64
+
+	// active is the index of the file being written. Turn switches to the other file, whose records are then
+	// overwritten, so the caller must make sure that the store has them.
+	active int
+	// end is the offset of the next record in the active file. After Start it is a multiple of blockBytes, and at least
+	// blockBytes. The records between the first block and end are synced to disk.
+	end int64
+	// appendErr is the error of the first failed Append. That record may or may not be on disk, so every later Append
+	// returns the same error.
+	appendErr error
+	buf       []byte // the entry being written, aligned for direct I/O
 }
 
 var _ store.Journal = (*Journal)(nil)
@@ -53,7 +67,7 @@ func (j *Journal) Start() (id uint64, err error) {
 	var random [8]byte
 	_, _ = rand.Read(random[:]) // never fails
 	j.id, j.end = binary.BigEndian.Uint64(random[:]), blockBytes
-	j.fill(current.ownerMagic, []byte(j.prefix))
+	j.encodeEntry(currentFormat.ownerMagic, []byte(j.prefix))
 	for _, f := range j.files {
 		if err := j.write(f, 0); err != nil {
 			return 0, err
@@ -63,16 +77,18 @@ func (j *Journal) Start() (id uint64, err error) {
 }
 
 // Fits implements store.Journal. A record that is larger than Size gets a file to itself.
-func (j *Journal) Fits(size int) bool { return j.end == blockBytes || j.end+current.size(size) <= Size }
+func (j *Journal) Fits(size int) bool {
+	return j.end == blockBytes || j.end+currentFormat.size(size) <= Size
+}
 
 // Append implements store.Journal.
 func (j *Journal) Append(record []byte) error {
-	if j.broken != nil {
-		return j.broken
+	if j.appendErr != nil {
+		return j.appendErr
 	}
-	j.fill(current.recordMagic, record)
+	j.encodeEntry(currentFormat.recordMagic, record)
 	if err := j.write(j.files[j.active], j.end); err != nil {
-		j.broken = err
+		j.appendErr = err
 		return err
 	}
 	j.end += int64(len(j.buf))
@@ -82,9 +98,9 @@ func (j *Journal) Append(record []byte) error {
 // Turn implements store.Journal.
 func (j *Journal) Turn() { j.active, j.end = 1-j.active, blockBytes }
 
-// fill encodes an entry into j.buf.
-func (j *Journal) fill(magic string, content []byte) {
-	n := int(current.size(len(content)))
+// encodeEntry encodes an entry into j.buf.
+func (j *Journal) encodeEntry(magic string, content []byte) {
+	n := int(currentFormat.size(len(content)))
 	if cap(j.buf) < n {
 		j.buf = directio.AlignedBlock(2 * n)
 	}
@@ -118,8 +134,8 @@ type format struct {
 }
 
 var (
-	current = format{"hqjF", "hqjR", payloadBytes}
-	former  = format{"hqjf", "hqjr", sectorBytes}
+	currentFormat = format{"hqjF", "hqjR", payloadBytes}
+	legacyFormat  = format{"hqjf", "hqjr", sectorBytes}
 )
 
 // size returns how many bytes of a file an entry with length bytes of content occupies.
@@ -131,17 +147,17 @@ func (f format) size(length int) int64 {
 // Blank fills b with the content of unused blocks. The length of b must be a multiple of the block size.
 func Blank(b []byte) {
 	clear(b)
-	seal(b)
+	writeSectorSums(b)
 }
 
-// seal writes the checksum of each sector of b.
-func seal(b []byte) {
+// writeSectorSums writes the checksum of each sector of b.
+func writeSectorSums(b []byte) {
 	for s := range slices.Chunk(b, sectorBytes) {
 		binary.BigEndian.PutUint32(s[payloadBytes:], crc32.Checksum(s[:payloadBytes], castagnoli))
 	}
 }
 
-func sealed(s []byte) bool {
+func sectorIntact(s []byte) bool {
 	return binary.BigEndian.Uint32(s[payloadBytes:]) == crc32.Checksum(s[:payloadBytes], castagnoli)
 }
 
@@ -156,7 +172,7 @@ func encode(b []byte, magic string, id uint64, content []byte) {
 	for at := sectorBytes; len(content) > 0; at += sectorBytes {
 		content = content[copy(b[at:at+payloadBytes], content):]
 	}
-	seal(b)
+	writeSectorSums(b)
 }
 
 func entrySum(head, content []byte) uint32 {
@@ -208,17 +224,17 @@ func (f format) sectors(file File, at int64, n int) ([]byte, error) {
 		}
 		return nil, err
 	}
-	if f == former {
+	if f == legacyFormat {
 		return b, nil
 	}
 	for i := range n {
 		s := b[i*sectorBytes:][:sectorBytes]
 		switch {
-		case sealed(s):
+		case sectorIntact(s):
 			copy(b[i*payloadBytes:], s[:payloadBytes])
 		case at+int64(i)*sectorBytes < Size:
 			return nil, errBadSector
-		default: // beyond Size nothing was blanked: a very large record was extending the file
+		default: // nothing beyond Size was blanked; a very large record was extending the file
 			return nil, errNoEntry
 		}
 	}

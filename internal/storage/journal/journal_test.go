@@ -103,7 +103,7 @@ func (r *rig) stored() (znodes int) {
 }
 
 // Appended records survive a power loss, even if the next start is interrupted.
-func TestRecover(t *testing.T) {
+func TestRecordsSurviveAPowerLoss(t *testing.T) {
 	r := newRig(t)
 	for _, znodes := range []int{1, 3, 100, 2} {
 		r.append(znodes)
@@ -122,7 +122,7 @@ func TestRecover(t *testing.T) {
 }
 
 // The records of one file go to the store while new records go to the other file.
-func TestTurn(t *testing.T) {
+func TestTurnSwitchesFilesWithoutLoss(t *testing.T) {
 	r := newRig(t)
 	r.append(5)
 	r.server.Turn()
@@ -140,7 +140,7 @@ func TestTurn(t *testing.T) {
 }
 
 // An unacknowledged record is recovered completely or not at all, no matter which of its sectors were written.
-func TestTorn(t *testing.T) {
+func TestTornRecordIsRecoveredWholeOrNotAtAll(t *testing.T) {
 	seen := map[int]bool{}
 	for seed := range uint64(30) {
 		r := newRig(t)
@@ -169,7 +169,7 @@ func TestTorn(t *testing.T) {
 }
 
 // The loss of acknowledged records is reported, and the records before them are still recovered.
-func TestDamaged(t *testing.T) {
+func TestLostRecordsAreReported(t *testing.T) {
 	for _, block := range []int64{1, 2, 3} { // one block per record
 		r := newRig(t)
 		for range 4 {
@@ -200,7 +200,7 @@ func TestForeignJournal(t *testing.T) {
 }
 
 // Nothing is appended after a record that may or may not be on disk.
-func TestFailure(t *testing.T) {
+func TestNothingIsAppendedAfterAFailure(t *testing.T) {
 	r := newRig(t)
 	full := errors.New("no space left on device")
 	r.disk.Fail = func() error { return full }
@@ -214,7 +214,7 @@ func TestFailure(t *testing.T) {
 }
 
 // A file does not grow, except for a single oversized record.
-func TestFits(t *testing.T) {
+func TestFilesGrowOnlyForAnOversizedRecord(t *testing.T) {
 	r := newRig(t)
 	if !r.server.Fits(2 * journal.Size) {
 		t.Error("a large record does not fit into an empty file")

@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file scans the files after a crash, determines whether an acknowledged record may be missing, and copies the
+// records that the store lacks to the store.
+
 // ErrDamaged means that acknowledged records are or may be missing.
 var ErrDamaged = errors.New("the journal is damaged")
 
@@ -113,7 +116,8 @@ func chain(records []*record.Record, last znode.Zxid) (all []*record.Joined, err
 	slices.SortFunc(records, func(a, b *record.Record) int { return int(a.Zxid - b.Zxid) })
 	for _, r := range records {
 		if r.Before != last {
-			return all, fmt.Errorf("%w: the writes from 0x%x to 0x%x are missing", ErrDamaged, int64(last)+1, int64(r.Before))
+			return all, fmt.Errorf("%w: the writes from 0x%x to 0x%x are missing", ErrDamaged, int64(last)+1,
+				int64(r.Before))
 		}
 		last = r.Zxid
 		if n := len(all); n == 0 || all[n-1].Size() > fullJoinedBytes || !all[n-1].Add(r) {
@@ -127,20 +131,20 @@ func chain(records []*record.Record, last znode.Zxid) (all []*record.Joined, err
 
 // readOwner reads the first block of a file. It returns errNoEntry if that block was never written or is damaged.
 func readOwner(file File) (entry, format, error) {
-	if e, err := former.read(file, former.ownerMagic, 0); !errors.Is(err, errNoEntry) {
-		return e, former, err
+	if e, err := legacyFormat.read(file, legacyFormat.ownerMagic, 0); !errors.Is(err, errNoEntry) {
+		return e, legacyFormat, err
 	}
-	e, err := current.read(file, current.ownerMagic, 0)
+	e, err := currentFormat.read(file, currentFormat.ownerMagic, 0)
 	if errors.Is(err, errBadSector) {
 		err = errNoEntry
 	}
-	return e, current, err
+	return e, currentFormat, err
 }
 
 // Prepared reports whether Start can use a file as it is. Any other file must first be filled by Blank, to Size bytes.
 func Prepared(file File) bool {
 	_, f, err := readOwner(file)
-	return err == nil && f == current && checkLength(file) == nil
+	return err == nil && f == currentFormat && checkLength(file) == nil
 }
 
 func checkLength(file File) error {

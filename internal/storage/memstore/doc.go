@@ -1,4 +1,4 @@
-// Package mem keeps a store in memory: the same contract as the real one, for
+// Package memstore keeps a store in memory: the same contract as the real one, for
 // unit tests and for a seeded simulation.
 //
 // It promises: what store promises, with etcd's corner cases (revisions start

@@ -1,4 +1,4 @@
-// Package board lets the servers that share a store leave small notes for each other, outside the log.
+// Package notes lets the servers that share a store leave small notes for each other, outside the log.
 //
 // A note is a key under m/note/ with a JSON value. Releases ignore keys that they do not know, so notes can carry
 // information that a record of the log cannot. Notes are not ordered with respect to the tree, and nothing that clients
@@ -23,10 +23,10 @@ const prefix = "m/note/"
 type Board struct {
 	store.Store
 
-	mu      sync.Mutex
-	notes   notes
-	loaded  store.Revision
-	changed chan struct{}
+	mu        sync.Mutex // guards the remaining fields
+	notes     notes
+	loadedRev store.Revision // the revision of the last Load; changes up to it are already in notes
+	changed   chan struct{}  // closed and replaced at each Load and each change of a note
 }
 
 // notes holds the values by topic and name.
@@ -67,8 +67,8 @@ func (b *Board) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.notes, b.loaded = found, rev
-	b.announce()
+	b.notes, b.loadedRev = found, rev
+	b.notifyChanged()
 	return rev, nil
 }
 
@@ -84,13 +84,13 @@ func (b *Board) apply(c store.Change) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range c.Events {
-		if c.Revision > b.loaded && b.notes.apply(e) {
-			b.announce()
+		if c.Revision > b.loadedRev && b.notes.apply(e) {
+			b.notifyChanged()
 		}
 	}
 }
 
-func (b *Board) announce() {
+func (b *Board) notifyChanged() {
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
@@ -156,5 +156,5 @@ func (t Topic[T]) Names(b *Board) map[string]bool {
 	return names
 }
 
-// Shared returns a topic on which the programs that run the servers post, each under its server's ID.
+// Shared returns a topic for the programs that embed the servers. Each posts its note under its server's ID.
 func Shared(topic string) Topic[[]byte] { return Topic[[]byte]("shared-" + topic) }

@@ -10,7 +10,7 @@ import (
 )
 
 // A board has the notes from its load and from its watch, and no other keys.
-func TestNotes(t *testing.T) {
+func TestNotesComeFromLoadAndWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const numbers, others Topic[int] = "number", "other"
 		b := New(memstore.NewServer(memstore.Options{}).Open("/x/", nil))

@@ -26,9 +26,9 @@ const (
 	SessionSet
 	// SessionEnded uses ID.
 	SessionEnded
-	// ArrivalSet records who created a noted znode. It uses ID, Since, Path and Arrival.
+	// ArrivalSet records who created a tracked ephemeral znode. It uses ID, Since, Path and Arrival.
 	ArrivalSet
-	// DepartureSet records why a noted znode was deleted. It uses ID, Since, Path and Departure.
+	// DepartureSet records why a tracked ephemeral znode was deleted. It uses ID, Since, Path and Departure.
 	DepartureSet
 	// DepartureForgotten removes a departure. It uses ID, Since and Path.
 	DepartureForgotten

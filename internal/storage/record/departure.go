@@ -9,8 +9,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Ephemeral identifies one lifetime of a noted ephemeral znode, from its arrival to its departure. If a
-// session creates the same path twice within one millisecond, both count as one lifetime.
+// This file defines what is recorded about the ephemeral znodes of masters and region servers: which znode is meant
+// (Ephemeral), and why it is gone (Departure).
+
+// Ephemeral identifies one lifetime of a tracked ephemeral znode, such as a region server's, from its creation
+// (Arrival) to its deletion (Departure). If a session creates the same path twice within one millisecond, both count as
+// one lifetime.
 type Ephemeral struct {
 	Session znode.SessionID
 	// Since is when the znode was created, in milliseconds since the Unix epoch, clamped to the range from 0
@@ -61,27 +65,27 @@ func ParseEphemeral(key string) (s Ephemeral, ok bool) {
 	return Ephemeral{Session: znode.SessionID(id), Since: int64(since), Path: znode.Path(key[pathStart:])}, true
 }
 
-// KeepDepartures is for how long departures are remembered by default.
+// KeepDepartures is how long departures are remembered by default.
 const KeepDepartures = 7 * 24 * time.Hour
 
-// Cause says why a noted ephemeral znode is gone.
+// Cause describes why a tracked ephemeral znode is gone.
 type Cause byte
 
 // The causes.
 const (
-	// CauseClosed: its owner closed the session.
+	// CauseClosed means that its owner closed the session.
 	CauseClosed Cause = 1 + iota
-	// CauseExpired: its owner was silent for the session's timeout.
+	// CauseExpired means that its owner was silent for the session's timeout.
 	CauseExpired
-	// CauseWithdrawn: its owner deleted it.
+	// CauseWithdrawn means that its owner deleted it.
 	CauseWithdrawn
-	// CauseDeleted: another session deleted it.
+	// CauseDeleted means that another session deleted it.
 	CauseDeleted
-	// CauseServerDied: the server that kept the session was gone, and its client did not come back.
+	// CauseServerDied means that the session's hquorum server died, and the client did not reconnect.
 	CauseServerDied
 )
 
-// String returns what people and programs are told.
+// String returns the name that is shown to users and in the API.
 func (c Cause) String() string {
 	names := [...]string{"", "closed", "expired", "withdrawn", "deleted", "shim-died"}
 	if int(c) >= len(names) {
@@ -90,20 +94,19 @@ func (c Cause) String() string {
 	return names[c]
 }
 
-// Connection says how an owner that fell silent was connected when its session
-// expired.
+// Connection describes the state of a silent owner's connection when its session expired.
 type Connection byte
 
 // The states of a connection.
 const (
 	ConnectionUnknown Connection = iota
-	// ConnectionOpen: as of a process that stands still, or behind a network that does.
+	// ConnectionOpen is typical of a paused process or a network outage.
 	ConnectionOpen
-	// ConnectionEnded: as of a process that has died.
+	// ConnectionEnded is typical of a process that has died.
 	ConnectionEnded
 )
 
-// String returns what people and programs are told.
+// String returns the name that is shown to users and in the API.
 func (c Connection) String() string {
 	switch c {
 	case ConnectionOpen:
@@ -115,42 +118,41 @@ func (c Connection) String() string {
 	}
 }
 
-// What can end all sessions. See Departure.ByAddress.
+// The operations that can end all sessions. See Departure.ByAddress.
 const (
 	ByRestore = "restore"
 	BySurvive = "member survive"
 )
 
-// connectionShift is where the Connection is in the byte of the Cause.
+// connectionShift is the bit position of the Connection in the byte that it shares with the Cause.
 const connectionShift = 4
 
-// Departure says why a noted ephemeral znode is gone. Times are milliseconds
-// since the Unix epoch. What is not known is 0 or empty; the Arrival may tell it.
+// Departure says why a tracked ephemeral znode is gone. Times are milliseconds since the Unix epoch. A field that is
+// not known is 0 or empty, and Complete may fill it in from the Arrival.
 type Departure struct {
 	Cause Cause
 	Czxid znode.Zxid
 	Left  int64
-	// Timeout is the session's in milliseconds, Heard when the client was heard
-	// last, and Silence the longest time in milliseconds that it had been silent
-	// in the minutes before that.
+	// Timeout is the session timeout in milliseconds. Heard is when the client was last heard from, and Silence is its
+	// longest silence, in milliseconds, in the minutes before that.
 	Timeout int32
 	Heard   int64
 	Silence int32
-	// Connection is for CauseExpired. Of a CauseDeleted the Arrival may tell it.
+	// Connection is set for CauseExpired. For CauseDeleted, Complete may derive it from the Arrival.
 	Connection Connection
-	// By is the session that deleted the znode, ByAddress its client's address. For CauseExpired ByAddress
-	// names the operator who has ended the session, if one has. For CauseServerDied it may be ByRestore or BySurvive.
+	// By is the session that deleted the znode, and ByAddress is its client's address. For CauseExpired ByAddress names
+	// the operator who has ended the session, if one has. For CauseServerDied it may be ByRestore or BySurvive.
 	By        znode.SessionID
 	ByAddress string
-	// Address is the client's, Server the id of the server that kept the session.
+	// Address is the owner's client address, and Server is the id of the session's hquorum server.
 	Address, Server string
 }
 
-// clockError is by how many milliseconds the times of a Departure may be wrong: they were rounded, each by itself.
+// clockError is the tolerance in milliseconds for the times of a Departure, which were rounded separately.
 const clockError = 10
 
-// Crashed reports whether the owner's process had died at Heard, and its session ended for that: nothing else ends one
-// before its timeout has passed.
+// Crashed reports whether the session was ended because the owner's process had died, at the time Heard. Nothing else
+// expires a session with an ended connection before its timeout.
 func (d *Departure) Crashed() bool {
 	return d.Cause == CauseExpired && d.Connection == ConnectionEnded && d.Left-d.Heard < int64(d.Timeout)-clockError
 }
@@ -163,7 +165,7 @@ func (d *Departure) Authors() (byAddress, endedBy string) {
 	return d.ByAddress, ""
 }
 
-// Complete takes from the arrival what d does not tell of the owner.
+// Complete fills in the details about the owner that d lacks from the arrival.
 func (d *Departure) Complete(a *Arrival) {
 	if d.Timeout == 0 {
 		d.Timeout = a.Timeout
@@ -179,7 +181,7 @@ func (d *Departure) Complete(a *Arrival) {
 	}
 }
 
-// Append encodes d behind dst.
+// Append appends the encoding of d to dst.
 func (d Departure) Append(dst []byte) []byte {
 	dst = append(dst, version, byte(d.Cause)|byte(d.Connection)<<connectionShift)
 	dst = binary.AppendVarint(dst, int64(d.Czxid))
@@ -193,12 +195,13 @@ func (d Departure) Append(dst []byte) []byte {
 	return append(dst, d.Server...)
 }
 
-// DecodeDeparture decodes what Append made.
+// DecodeDeparture decodes the output of Departure.Append.
 func DecodeDeparture(b []byte) (Departure, error) {
 	c := open(b)
 	cause := c.byte()
 	d := Departure{
-		Cause: Cause(cause & (1<<connectionShift - 1)), Connection: Connection(cause >> connectionShift), Czxid: c.zxid(), Left: c.int64(), Timeout: c.int32(),
+		Cause: Cause(cause & (1<<connectionShift - 1)), Connection: Connection(cause >> connectionShift),
+		Czxid: c.zxid(), Left: c.int64(), Timeout: c.int32(),
 		Heard: c.int64(), Silence: c.int32(), By: znode.SessionID(c.int64()),
 		ByAddress: c.string(), Address: c.string(), Server: string(c.rest()),
 	}

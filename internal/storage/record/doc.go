@@ -25,7 +25,7 @@
 //	                 has moved from a ZooKeeper, lists its servers as in its zoo.cfg
 //	m/server/<id>    exists while the server is alive
 //	m/turn/<id>      exists while the server asks the others to let it write
-//	m/note/...       what the servers tell each other (package board)
+//	m/note/...       the notes that servers leave for each other (package notes)
 //	m/fence/<id>     reserved for the store
 //
 // Build 70f9f03 had one key for each znode (format 1). Snapshots still use that format, and a server

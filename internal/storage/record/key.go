@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// The keys that exist once.
+// The keys with fixed names.
 const (
 	MetaKey   = "m/meta"
 	HeadKey   = "m/head"
@@ -45,7 +45,7 @@ const (
 	TurnPrefix      = "m/turn/"
 )
 
-// Kind says what a key holds.
+// Kind describes what a key holds.
 type Kind int
 
 // The kinds of key. KindOther is any key that this package does not read, including fences.
@@ -128,7 +128,7 @@ func parseHex(digits string) (v uint64, ok bool) {
 	return v, err == nil && digits == strings.ToLower(digits)
 }
 
-// singletonKinds maps the keys that exist once to their kinds.
+// singletonKinds maps the keys with fixed names to their kinds.
 var singletonKinds = map[string]Kind{
 	MetaKey: KindMeta, HeadKey: KindHead, RelayKey: KindRelay, SourceKey: KindSource, ReturnKey: KindReturn,
 	ClockKey: KindClock, WriterKey: KindWriter, JournalKey: KindJournal, SumKey: KindSum,

@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestKeys(t *testing.T) {
+func TestKeysAreBuiltAndParsed(t *testing.T) {
 	for _, test := range []struct {
 		key  string
 		kind Kind
@@ -115,8 +115,8 @@ func TestZxidOf(t *testing.T) {
 	}
 }
 
-// TestFormer checks which keys belong only to build 70f9f03, and may be deleted after a conversion.
-func TestFormer(t *testing.T) {
+// TestFormerKeysAreRecognised checks which keys belong only to build 70f9f03, and may be deleted after a conversion.
+func TestFormerKeysAreRecognised(t *testing.T) {
 	for key, want := range map[string]bool{
 		NodeKey("/a"): true, CounterKey("/a"): true, SessionKey(1): true, ClockKey: true, WriterKey: true, JournalKey: true,
 		Ephemeral{Path: "/a"}.ArrivalKey(): true, Ephemeral{Path: "/a"}.DepartureKey(): true,

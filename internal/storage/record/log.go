@@ -8,6 +8,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines the records of the log and their encoding, which leaves out what a transaction has in common with
+// the previous one.
+
 // Head identifies a record of the log, and names its writer. No two records ever have the same Head.
 type Head struct {
 	// Zxid is the zxid of the record's last transaction.
@@ -282,7 +285,7 @@ func (x *decoder) forwarder() Forwarder {
 func (x *decoder) pathOf() znode.Path {
 	shared := x.uvarint()
 	rest := x.take(x.count())
-	// The encoding is not canonical if the paths share more than it says.
+	// The encoding is not canonical if the paths share a longer prefix than it declares.
 	more := len(rest) > 0 && shared < uint64(len(x.path)) && rest[0] == x.path[shared]
 	if more || shared > uint64(len(x.path)) {
 		x.fail()
@@ -305,23 +308,23 @@ func appendOps(h Head, encoded []byte) []store.Op {
 	}
 }
 
-// Writer names the committer that has written a Record. Its own encoding is that of format 1,
-// where it stands under WriterKey.
+// Writer names the committer that has written a Record. Writer.Append produces the value of WriterKey in format 1. A
+// Head encodes its Writer differently.
 type Writer struct {
-	// ID is unique to the life of one committer.
+	// ID is unique to one commit.Committer, and is never reused.
 	ID string
-	// Address, host:port, is where it takes the writes of others; empty: it takes none.
+	// Address is the host:port at which it accepts forwarded writes, or empty if it accepts none.
 	Address string
 }
 
-// beforeAddress stands between the ID, which never has it, and the Address.
-const beforeAddress = 0
+// addressSeparator is the byte between the ID, which never contains it, and the Address.
+const addressSeparator = 0
 
-// Append encodes w behind dst.
+// Append appends the encoding of w to dst.
 func (w Writer) Append(dst []byte) []byte {
 	dst = append(append(dst, version), w.ID...)
 	if w.Address != "" {
-		dst = append(append(dst, beforeAddress), w.Address...)
+		dst = append(append(dst, addressSeparator), w.Address...)
 	}
 	return dst
 }

@@ -63,7 +63,7 @@ func TestLogRoundTrip(t *testing.T) {
 func FuzzHead(f *testing.F)   { headCodec.fuzz(f, heads) }
 func FuzzRecord(f *testing.F) { recordCodec.fuzz(f, records) }
 
-func TestFirst(t *testing.T) {
+func TestFirstCountsBackFromTheLastZxid(t *testing.T) {
 	r := Record{Head: Head{Zxid: 9}, Txns: make([]Txn, 3)}
 	if r.First() != 7 {
 		t.Errorf("the first of three up to 9 is %d", r.First())

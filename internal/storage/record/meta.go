@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines the values that describe a store as a whole: its format, the zxids of format 1, the ZooKeeper that
+// it is a copy of, and the servers' secret.
+
 // FormatMeta returns the value of MetaKey for a tree that is stored as a log. Its first byte is the format of
 // everything under the prefix. In a later format, the version for FormatError.Needs follows.
 func FormatMeta() []byte { return []byte{Format, 0} }
@@ -75,7 +78,8 @@ func (e FormatError) Error() string {
 	if e.Needs != "" {
 		needs = "hquorum " + e.Needs + " or later"
 	}
-	return fmt.Sprintf("the data is in format %d, and this hquorum reads format %d at most: %s is needed", e.Format, journalFormat, needs)
+	return fmt.Sprintf("the data is in format %d, and this hquorum reads format %d at most: %s is needed",
+		e.Format, journalFormat, needs)
 }
 
 // Unwrap returns ErrVersion.
@@ -99,8 +103,8 @@ func DecodeMeta(b []byte) (Meta, error) {
 	return decoded(&c, m)
 }
 
-// In format 1, which snapshots still have, a zxid is base + (etcd revision << 12 | position in the etcd Txn). One that
-// was stored with the revision that it names is pending: a negative number that holds only the position.
+// In format 1, which snapshots still have, a zxid is base + (etcd revision << 12 | position in the etcd Txn). A Txn
+// cannot know its own revision, so it stores its own zxids as pending: as negative numbers that hold only the position.
 
 // MaxPosition is the highest position of a transaction within one etcd Txn.
 const MaxPosition = 1<<12 - 1

@@ -89,8 +89,9 @@ func TestCorruptPages(t *testing.T) {
 	}
 }
 
-// TestPlaces checks that a znode sorts after its parent and before its parent's next sibling, whatever its name.
-func TestPlaces(t *testing.T) {
+// TestPositionsSortDepthFirst checks that a znode sorts after its parent and before its parent's next sibling, whatever
+// its name.
+func TestPositionsSortDepthFirst(t *testing.T) {
 	places := []Position{
 		"", PositionOf("/"), PositionOf("/a"), PositionOf("/a/ "), PositionOf("/a/b"), PositionOf("/a/b/c"), PositionOf("/a/b-c"), PositionOf("/a b"), PositionOf("/a-b"),
 		PositionOf("/a-b/c"), PositionOf("/aa"), PositionOf("/b"), PositionOf("/é"), PositionOfSession(0), PositionOfSession(10), PositionOfSession(-1),

@@ -14,8 +14,8 @@ import (
 // outlasts the longest session timeout of 180 s.
 const maxGaps = 200
 
-// Provenance says which zxids and sessions cannot have come from this tree. It may be incomplete, but is never wrong.
-// The zero value claims nothing.
+// Provenance describes which zxids and sessions cannot have come from this tree. It may be incomplete, but is never
+// wrong. The zero value claims nothing.
 type Provenance struct {
 	// Founded is the first zxid of a tree that started empty. It is 0 for a tree that was restored, imported or moved.
 	Founded znode.Zxid

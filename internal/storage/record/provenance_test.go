@@ -23,7 +23,7 @@ func TestProvenanceEncoding(t *testing.T) {
 	}
 }
 
-func TestProvenanceJudges(t *testing.T) {
+func TestProvenanceRecognisesForeignSessions(t *testing.T) {
 	const last = 35
 	for _, c := range []struct {
 		seen             znode.Zxid

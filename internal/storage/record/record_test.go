@@ -90,8 +90,8 @@ func TestRoundTrip(t *testing.T) {
 	departureCodec.roundTrip(t, departures)
 }
 
-// TestFormat pins the stored encoding.
-func TestFormat(t *testing.T) {
+// TestFormatIsStable pins the stored encoding.
+func TestFormatIsStable(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		got  []byte
@@ -115,7 +115,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-func TestCorrupt(t *testing.T) {
+func TestCorruptValuesAreRejected(t *testing.T) {
 	node := func(b []byte) error { _, err := DecodeNode(b); return err }
 	counter := func(b []byte) error { _, err := DecodeCounter(b); return err }
 	session := func(b []byte) error { _, err := DecodeSession(b); return err }
@@ -166,7 +166,7 @@ func TestDataAliasesOnlyItself(t *testing.T) {
 	}
 }
 
-func TestBirth(t *testing.T) {
+func TestBuiltInZnodesFormATree(t *testing.T) {
 	born := map[znode.Path]bool{}
 	children := map[znode.Path]int32{}
 	for _, b := range BuiltIn() {

@@ -12,10 +12,10 @@ type Session struct {
 	Server string
 	// Epoch rises with every move of the session.
 	Epoch int64
-	// InProcess says that the client is in the server's process and dies with it. Only records and pages
-	// store it; Append does not.
+	// InProcess means that the client is in the server's process and dies with it. Only records and pages store it;
+	// Append does not.
 	InProcess bool
-	// Client is the client that wrote last. Only records and pages store it; Append does not.
+	// Client is the client that sent the last write. Only records and pages store it; Append does not.
 	Client Client
 }
 

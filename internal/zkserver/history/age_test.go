@@ -156,7 +156,7 @@ func TestShareFromLastTransactionOfSnapshot(t *testing.T) {
 	})
 }
 
-// A report has what happened just before a new log. If it must leave something out, it says so.
+// A report has what happened just before a new log. If it must leave something out, it reports that.
 func TestReportAcrossFullLogs(t *testing.T) {
 	inWorld(t, week, 1<<30, func(w *world) {
 		fill := func(megabytes int) {

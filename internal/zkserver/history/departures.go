@@ -51,12 +51,12 @@ func Departures(dir string, since, until time.Time) (map[record.Ephemeral]*recor
 func (k *Keeper) Departed(s record.Ephemeral, d *record.Departure) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(k.left) < maxWaitingBytes {
-		k.left = appendDeparture(k.left, s, d)
+	if len(k.departureLines) < maxWaitingBytes {
+		k.departureLines = appendDeparture(k.departureLines, s, d)
 	}
 }
 
-// addRestored records the departures that a restore has put into the tree, and that no transaction shows.
+// addRestored records the departures that a restore has put into the tree, which no transaction shows.
 func (k *Keeper) addRestored() {
 	restored, first := map[record.Ephemeral]*record.Departure{}, time.Now().UnixMilli()
 	k.r.View(func(v *replica.View) {
@@ -66,9 +66,9 @@ func (k *Keeper) addRestored() {
 			}
 		}
 	})
-	known, _ := Departures(k.o.Dir, time.UnixMilli(first), time.Time{}) // a second line would do no harm
+	recorded, _ := Departures(k.o.Dir, time.UnixMilli(first), time.Time{}) // on an error, a duplicate line does no harm
 	for s, d := range restored {
-		if known[s] == nil {
+		if recorded[s] == nil {
 			k.Departed(s, d)
 		}
 	}

@@ -16,7 +16,9 @@ func (k *Keeper) Start(ctx context.Context) (Stepper, error) {
 }
 
 // Step takes a second.
-func (s Stepper) Step(ctx context.Context) error { return errors.Join(s.w.adopt(ctx), s.w.round(ctx)) }
+func (s Stepper) Step(ctx context.Context) error {
+	return errors.Join(s.w.trimInheritedFiles(ctx), s.w.round(ctx))
+}
 
 // Stop ends the run. The log is left as after a kill unless clean is set.
 func (s Stepper) Stop(clean bool) error {

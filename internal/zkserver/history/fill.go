@@ -21,6 +21,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file fills the gaps in a history. A Filler requests the missing transactions from other members, which respond
+// with Share.
+
 // filledFile names the file that lists the periods whose history came from other members. It has the format of
 // runsFile.
 const filledFile = "filled"
@@ -54,7 +57,7 @@ func Covered(dir string) (covered []Run, err error) {
 	return covered, nil
 }
 
-// upTo cuts off what lies after the end of the latest run: a clock that was ahead has recorded it.
+// upTo truncates runs at end, the end of the latest run. Anything later was recorded while the clock was ahead.
 func upTo(runs []Run, end time.Time) (kept []Run) {
 	for _, r := range runs {
 		if r.Until.After(end) {
@@ -67,7 +70,7 @@ func upTo(runs []Run, end time.Time) (kept []Run) {
 	return kept
 }
 
-// Filler fetches from other members what a history lacks: the periods in which its server was down or did not
+// Filler fetches from other members the parts that a history lacks: the periods in which its server was down or did not
 // exist yet.
 type Filler struct {
 	Dir string
@@ -104,8 +107,8 @@ func (f Filler) Run(ctx context.Context) {
 	}
 }
 
-// beginsHistory reports whether r is this process's, and the first run ever. Otherwise what came before it was purged,
-// or was recorded by a clock that was ahead.
+// beginsHistory reports whether r belongs to this process and is the first run ever. Otherwise what came before it was
+// purged, or was recorded by a clock that was ahead.
 func (f Filler) beginsHistory(r Run) bool {
 	own, err := Runs(f.Dir, time.Time{})
 	earlier := func(o Run) bool { return o.Since.Before(own[0].Since) }
@@ -114,10 +117,10 @@ func (f Filler) beginsHistory(r Run) bool {
 
 // fill fetches the transactions of a gap, and writes them between the existing logs.
 func (f Filler) fill(ctx context.Context, gap Request) error {
-	if !olderLogs.TryRLock() {
+	if !olderLogsMu.TryRLock() {
 		return errors.New("the logs are being divided")
 	}
-	defer olderLogs.RUnlock()
+	defer olderLogsMu.RUnlock()
 	files, err := persistence.Open(f.Dir, persistence.Options{})
 	if err != nil {
 		return err
@@ -164,7 +167,7 @@ func (w *gapWriter) read(answer io.Reader) (err error) {
 		err = errors.Join(err, w.closeLog())
 	}()
 	for parts := gob.NewDecoder(answer); ; {
-		var p part
+		var p shareMessage
 		if err := parts.Decode(&p); err != nil {
 			return err
 		}
@@ -219,7 +222,7 @@ func (w *gapWriter) closeLog() error {
 }
 
 // finish commits the answer: it keeps the snapshot, and records the departures and the periods that are now covered.
-func (w *gapWriter) finish(p part) error {
+func (w *gapWriter) finish(p shareMessage) error {
 	if err := w.closeLog(); err != nil {
 		return err
 	}
@@ -243,17 +246,17 @@ func purgeFilled(dir string, oldest time.Time) error {
 	return keepLines(dir, filledFile, runLines(kept), math.MaxInt64)
 }
 
-// Request asks another member for the content of a gap: the transactions after After up to Last, made between
-// Since and Until. A member that has no earlier history leaves Since and After zero, and also receives a
-// snapshot.
+// Request asks another member for the content of a gap: the transactions with zxids above After and up to Last, which
+// were made between Since and Until. A member that has no earlier history leaves Since and After zero, and also
+// receives a snapshot.
 type Request struct {
 	Since, Until time.Time
 	After, Last  znode.Zxid
 }
 
-// part is one message of the answer: a chunk of the snapshot at Zxid, a transaction, or the final message with
+// shareMessage is one message of the answer: a chunk of the snapshot at Zxid, a transaction, or the final message with
 // the runs and departures.
-type part struct {
+type shareMessage struct {
 	Zxid          znode.Zxid
 	Snapshot, Txn []byte
 	Runs          []Run
@@ -294,7 +297,7 @@ func Share(dir string, r Request, to io.Writer) error {
 	if err := shareTxns(files, from, r, out); err != nil {
 		return err
 	}
-	end := part{Runs: clip(runs, r)}
+	end := shareMessage{Runs: clip(runs, r)}
 	if end.Departures, err = departuresSince(dir, r.Since); err != nil {
 		return err
 	}
@@ -328,13 +331,13 @@ func shareSnapshot(dir string, files *persistence.Archive, runs []Run, r Request
 		if errors.Is(err, io.EOF) {
 			return r, nil
 		}
-		if err = errors.Join(err, out.Encode(part{Zxid: zxid, Snapshot: chunk[:n]})); err != nil {
+		if err = errors.Join(err, out.Encode(shareMessage{Zxid: zxid, Snapshot: chunk[:n]})); err != nil {
 			return r, err
 		}
 	}
 }
 
-// shareTxns sends the requested transactions, and reads the logs for that from the one after from.
+// shareTxns sends the requested transactions. It starts to read the logs after the zxid from.
 func shareTxns(files *persistence.Archive, from znode.Zxid, r Request, out *gob.Encoder) error {
 	if r.After >= r.Last {
 		return nil
@@ -344,7 +347,7 @@ func shareTxns(files *persistence.Archive, from znode.Zxid, r Request, out *gob.
 		if txn.Zxid <= r.After || txn.Zxid > r.Last {
 			return txn.Zxid < r.Last
 		}
-		r.After, failed = txn.Zxid, out.Encode(part{Zxid: txn.Zxid, Txn: txn.Append(nil)})
+		r.After, failed = txn.Zxid, out.Encode(shareMessage{Zxid: txn.Zxid, Txn: txn.Append(nil)})
 		return failed == nil && txn.Zxid < r.Last
 	})
 	if err == nil && failed == nil && r.After != r.Last {

@@ -21,6 +21,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file moves transactions from the replica's hooks to the log files. The hooks only append to a bounded buffer,
+// which one goroutine writes to disk every flushInterval.
+
 // Options configure a Keeper. All fields except Log are required.
 type Options struct {
 	// Dir is the directory of the files.
@@ -52,32 +55,33 @@ const (
 
 // Keeper records the history of a tree.
 type Keeper struct {
-	o     Options
-	r     *replica.Replica
-	first *scan         // the scan that Begin started; nil once the writer has taken it
-	due   chan struct{} // size 1; signals that flushBytes more are waiting
+	o         Options
+	r         *replica.Replica
+	firstScan *scan         // the scan that Begin started; nil once the writer has taken it
+	flushDue  chan struct{} // size 1; signals that flushBytes more are waiting
 
-	mu      sync.Mutex
-	waiting entries
-	left    []byte       // lines for departuresFile, including departures that no transaction showed
-	dropped bool         // transactions were dropped since the last snapshot began
-	known   time.Time    // after Replaced, the time up to which the Keeper saw all changes
-	bug     error        // a panic in Applied
-	problem error        // see Problem
-	txn     datatree.Txn // reused for each transaction
+	mu             sync.Mutex // guards the remaining fields; the hooks take it under the replica's lock
+	waiting        entries
+	departureLines []byte       // lines for departuresFile, including departures that no transaction showed
+	dropped        bool         // transactions were dropped since the last snapshot began
+	completeUntil  time.Time    // after Replaced, the time up to which the Keeper saw all changes
+	panicErr       error        // a panic in Applied
+	writeErr       error        // why the history cannot be written; see Problem
+	txn            datatree.Txn // reused for each transaction
 }
 
 // New returns a Keeper. Call Begin and then Run to make it write.
-func New(o Options) *Keeper { return &Keeper{o: o, due: make(chan struct{}, 1)} }
+func New(o Options) *Keeper { return &Keeper{o: o, flushDue: make(chan struct{}, 1)} }
 
 // Begin starts the first scan of r's tree. The history contains every change from then on. r's Hooks must call
 // the Keeper.
 func (k *Keeper) Begin(r *replica.Replica) {
 	k.r = r
-	k.first = newScan(r)
+	k.firstScan = newScan(r)
 }
 
-// Applied queues a transaction for writing. It is a hook for replica.Hooks, so it leaves a panic to Run.
+// Applied queues a transaction for writing. It is a hook for replica.Hooks and must not panic, so it catches a panic,
+// and Run raises it again.
 func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -85,28 +89,28 @@ func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 		return
 	}
 	before := len(k.waiting)
-	k.bug = supervisor.Catch(func() {
+	k.panicErr = supervisor.Catch(func() {
 		translate(&k.txn, zxid, t, numbers)
 		k.waiting.add(&k.txn)
 	})
 	switch {
-	case k.bug != nil, len(k.waiting) > maxWaitingBytes:
-		k.dropped, k.waiting = true, nil // k.left stays: no snapshot restores departures
+	case k.panicErr != nil, len(k.waiting) > maxWaitingBytes:
+		k.dropped, k.waiting = true, nil // k.departureLines stays: no snapshot restores departures
 	case before/flushBytes < len(k.waiting)/flushBytes:
 		select {
-		case k.due <- struct{}{}:
+		case k.flushDue <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// Replaced records that the tree was replaced, and that the Keeper has missed the changes after the time known.
+// Replaced records that the tree was replaced, and that the Keeper has missed the changes after completeUntil.
 // It is a hook for replica.Hooks.
-func (k *Keeper) Replaced(known time.Time) {
+func (k *Keeper) Replaced(completeUntil time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.known.IsZero() {
-		k.known = known
+	if k.completeUntil.IsZero() {
+		k.completeUntil = completeUntil
 	}
 	k.dropped, k.waiting = true, nil
 }
@@ -114,19 +118,19 @@ func (k *Keeper) Replaced(known time.Time) {
 // takeMissing reports whether transactions were dropped since the last snapshot began, and returns the time up
 // to which the Keeper saw all changes, if that is known. It resets both, because the next snapshot covers the
 // loss.
-func (k *Keeper) takeMissing() (known time.Time, some bool) {
+func (k *Keeper) takeMissing() (completeUntil time.Time, dropped bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	known, some = k.known, k.dropped
-	k.known, k.dropped = time.Time{}, false
-	return known, some
+	completeUntil, dropped = k.completeUntil, k.dropped
+	k.completeUntil, k.dropped = time.Time{}, false
+	return completeUntil, dropped
 }
 
-// takeBug returns the last panic of Applied, once.
-func (k *Keeper) takeBug() (bug error) {
+// takePanic returns the last panic of Applied, once.
+func (k *Keeper) takePanic() (bug error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	bug, k.bug = k.bug, nil
+	bug, k.panicErr = k.panicErr, nil
 	return bug
 }
 
@@ -139,7 +143,7 @@ func translate(txn *datatree.Txn, zxid znode.Zxid, t *record.Txn, numbers []int3
 		if c.Kind == record.SessionSet && c.Session.Client != (record.Client{}) {
 			txn.Clients = map[znode.SessionID]record.Client{c.ID: c.Session.Client}
 		}
-		if c.Kind == record.SessionSet && i > 0 { // only its client is of interest
+		if c.Kind == record.SessionSet && i > 0 { // only the session's Client is needed
 			continue
 		}
 		txn.Add(*c, numbers[i])
@@ -155,13 +159,13 @@ func translate(txn *datatree.Txn, zxid znode.Zxid, t *record.Txn, numbers []int3
 	}
 }
 
-// takeEntries returns the waiting entries and departures, and installs emptied as the buffer for new entries.
-// whole is true if nothing was dropped.
-func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, whole bool) {
+// takeEntries returns the waiting entries and departures, and installs emptied as the buffer for new entries. complete
+// is true if nothing was dropped.
+func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, complete bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	waiting, k.waiting = k.waiting, emptied
-	left, k.left = k.left, nil
+	left, k.departureLines = k.departureLines, nil
 	return waiting, left, !k.dropped
 }
 
@@ -173,7 +177,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		k.setProblem(err)
+		k.setWriteErr(err)
 		k.o.Log.Warn().Err(err).Str("dir", k.o.Dir).Msg("the history cannot be written; clients are still served")
 		if err := timeouts.Sleep(ctx, retryDelay); err != nil {
 			return err
@@ -185,38 +189,38 @@ func (k *Keeper) Run(ctx context.Context) error {
 func (k *Keeper) Problem() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.problem
+	return k.writeErr
 }
 
-func (k *Keeper) setProblem(err error) {
+func (k *Keeper) setWriteErr(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.problem = err
+	k.writeErr = err
 }
 
 // writer writes the files until an error occurs. It is not safe for concurrent use.
 type writer struct {
-	k       *Keeper
-	log     *persistence.Log
-	load    *meter
-	kept    *run       // the current run; if nil, the next snapshot starts one
-	begun   znode.Zxid // zxid of the last snapshot
-	begunAt time.Time  // its time
-	rolled  int64      // bytes in the closed logs since then
-	adopted int64      // the size of filledFile after the last call of adopt; -1 before the first
-	last    znode.Zxid // the last transaction written
-	aliveAt time.Time  // when writeAlive was last called
-	spare   entries    // the buffer that was written last, for reuse
+	k              *Keeper
+	log            *persistence.Log
+	load           *meter
+	currentRun     *run       // the current run; if nil, the next snapshot starts one
+	snapshotZxid   znode.Zxid // zxid of the last snapshot
+	snapshotAt     time.Time  // when that snapshot was taken
+	closedLogBytes int64      // bytes in the closed logs since then
+	filledSize     int64      // the size of filledFile after the last trimInheritedFiles; -1 before the first
+	lastZxid       znode.Zxid // the last transaction written
+	aliveAt        time.Time  // when writeAlive was last called
+	spare          entries    // the buffer that was written last, for reuse
 }
 
 func newWriter(k *Keeper) *writer {
-	return &writer{k: k, load: newMeter(k.o.Dir, k.o.Count), adopted: -1}
+	return &writer{k: k, load: newMeter(k.o.Dir, k.o.Count), filledSize: -1}
 }
 
 func (w *writer) run(ctx context.Context) (err error) {
 	defer func() {
-		known, _ := w.k.takeMissing()
-		_ = w.fail(known) // err has the cause, unless the run has already ended
+		completeUntil, _ := w.k.takeMissing()
+		_ = w.fail(completeUntil) // err has the cause, unless the run has already ended
 		if w.log != nil {
 			if closing := w.log.Close(); err == nil {
 				err = closing
@@ -227,23 +231,23 @@ func (w *writer) run(ctx context.Context) (err error) {
 		return err
 	}
 	for ctx.Err() == nil {
-		if err := w.adopt(ctx); err != nil {
+		if err := w.trimInheritedFiles(ctx); err != nil {
 			return err
 		}
 		if err := w.round(ctx); err != nil {
 			return err
 		}
-		w.k.setProblem(nil)
+		w.k.setWriteErr(nil)
 	}
 	if err := w.load.sample(time.Second); err != nil { // the last, partial minute
 		return err
 	}
-	if w.kept == nil { // the waiting entries follow a gap
+	if w.currentRun == nil { // the waiting entries follow a gap
 		return nil
 	}
 	now := time.Now()
-	whole, err := w.flush()
-	if err != nil || !whole {
+	complete, err := w.flush()
+	if err != nil || !complete {
 		return err
 	}
 	return errors.Join(w.writeAlive(now), w.end(Stopped))
@@ -253,12 +257,12 @@ func (w *writer) run(ctx context.Context) (err error) {
 func (w *writer) round(ctx context.Context) error {
 	defer supervisor.Within(ctx, flushInterval+w.k.snapshotTime())()
 	now := time.Now()
-	whole, err := w.flush()
+	complete, err := w.flush()
 	if err != nil {
 		return err
 	}
-	supervisor.Rethrow(w.k.takeBug()) // the pause before the restart keeps the snapshots apart
-	if whole && now.Sub(w.aliveAt) > aliveInterval {
+	supervisor.Rethrow(w.k.takePanic()) // the pause before the restart limits the rate of snapshots
+	if complete && now.Sub(w.aliveAt) > aliveInterval {
 		if err := w.writeAlive(now); err != nil {
 			return err
 		}
@@ -271,7 +275,7 @@ func (w *writer) round(ctx context.Context) error {
 			return err
 		}
 	}
-	if !whole || w.kept == nil || w.snapshotDue() {
+	if !complete || w.currentRun == nil || w.snapshotDue() {
 		if err := w.startSnapshot(ctx); err != nil && ctx.Err() == nil {
 			return err
 		}
@@ -285,7 +289,7 @@ func (w *writer) wait(ctx context.Context) error {
 	over := time.After(flushInterval)
 	for ctx.Err() == nil {
 		select {
-		case <-w.k.due:
+		case <-w.k.flushDue:
 			if _, err := w.flush(); err != nil || w.logsFull() {
 				return err
 			}
@@ -298,9 +302,9 @@ func (w *writer) wait(ctx context.Context) error {
 }
 
 // flush writes the waiting entries and departures. If nothing was dropped, it extends the current run to now.
-func (w *writer) flush() (whole bool, err error) {
+func (w *writer) flush() (complete bool, err error) {
 	now := time.Now()
-	waiting, left, whole := w.k.takeEntries(w.spare[:0])
+	waiting, left, complete := w.k.takeEntries(w.spare[:0])
 	w.spare = waiting
 	if err := w.write(waiting); err != nil {
 		return false, err
@@ -310,25 +314,26 @@ func (w *writer) flush() (whole bool, err error) {
 			return false, err
 		}
 	}
-	if whole && w.kept != nil {
-		err = w.kept.extend(now)
+	if complete && w.currentRun != nil {
+		err = w.currentRun.extend(now)
 	}
-	return whole, err
+	return complete, err
 }
 
 // end ends the current run, if there is one.
 func (w *writer) end(how End) error {
-	ending := w.kept
-	if w.kept = nil; ending == nil {
+	ending := w.currentRun
+	if w.currentRun = nil; ending == nil {
 		return nil
 	}
 	return ending.end(how)
 }
 
-// fail ends the current run because changes are missing. If known is set, the run ends at that time at the latest.
-func (w *writer) fail(known time.Time) error {
-	if r := w.kept; r != nil && !known.IsZero() && known.Before(r.Until) {
-		if r.Until = known; known.Before(r.Since) {
+// fail ends the current run because changes are missing. If completeUntil is set, the run ends at that time at the
+// latest.
+func (w *writer) fail(completeUntil time.Time) error {
+	if r := w.currentRun; r != nil && !completeUntil.IsZero() && completeUntil.Before(r.Until) {
+		if r.Until = completeUntil; completeUntil.Before(r.Since) {
 			r.Until = r.Since
 		}
 	}
@@ -337,24 +342,24 @@ func (w *writer) fail(known time.Time) error {
 
 // snapshotDeleted reports whether someone has deleted the last snapshot or the log. Each needs the other.
 func (w *writer) snapshotDeleted() bool {
-	_, err := os.Stat(snapshotFile(w.k.o.Dir, w.begun))
+	_, err := os.Stat(snapshotFile(w.k.o.Dir, w.snapshotZxid))
 	return errors.Is(err, fs.ErrNotExist) || w.log.Deleted() // other errors prove nothing
 }
 
-// writeAlive logs that the last transaction was still the last one at the time then. Readers need this, because
-// other servers may write while this one is down.
+// writeAlive logs that the last transaction was still the last one at the given time. Readers need this, because other
+// servers may write while this one is down.
 func (w *writer) writeAlive(then time.Time) error {
 	w.aliveAt = then
-	return w.log.Write((&datatree.Txn{Zxid: w.last, Time: then.UnixMilli()}).Append(nil))
+	return w.log.Write((&datatree.Txn{Zxid: w.lastZxid, Time: then.UnixMilli()}).Append(nil))
 }
 
 // write writes transactions to the log.
 func (w *writer) write(waiting entries) error {
 	for zxid, entry := range waiting.all() {
-		if zxid <= w.last {
+		if zxid <= w.lastZxid {
 			continue
 		}
-		if zxid != w.last+1 { // another server became the writer, and the zxids jumped
+		if zxid != w.lastZxid+1 { // another server became the writer, and the zxids jumped
 			if err := w.roll(zxid); err != nil {
 				return err
 			}
@@ -362,7 +367,7 @@ func (w *writer) write(waiting entries) error {
 		if err := w.log.Write(entry); err != nil {
 			return err
 		}
-		w.last = zxid
+		w.lastZxid = zxid
 	}
 	return w.log.Flush()
 }
@@ -372,9 +377,9 @@ func (w *writer) roll(first znode.Zxid) error {
 	if err := w.log.Close(); err != nil {
 		return err
 	}
-	log, err := persistence.NewLog(w.k.o.Dir, w.last, first)
+	log, err := persistence.NewLog(w.k.o.Dir, w.lastZxid, first)
 	if err == nil {
-		w.log, w.rolled = log, w.rolled+w.log.Size()
+		w.log, w.closedLogBytes = log, w.closedLogBytes+w.log.Size()
 	}
 	return err
 }

@@ -28,23 +28,23 @@ import (
 )
 
 // Transactions that are not written in time are dropped, and their memory is freed. Departures are kept.
-func TestTooMuch(t *testing.T) {
+func TestExcessTransactionsAreDropped(t *testing.T) {
 	k := New(Options{})
 	k.Departed(record.Ephemeral{Path: "/hbase/master"}, &record.Departure{})
 	for i := range znode.Zxid(maxWaitingBytes>>20 + 1) {
 		k.Applied(i+1, &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a", Data: make([]byte, 1<<20)}}}, []int32{int32(i)})
 	}
-	if waiting, left, whole := k.takeEntries(nil); whole || len(waiting) > 0 || len(left) == 0 {
-		t.Errorf("takeEntries = %d bytes, %q, %v; want 0 bytes, one departure, false", len(waiting), left, whole)
+	if waiting, left, complete := k.takeEntries(nil); complete || len(waiting) > 0 || len(left) == 0 {
+		t.Errorf("takeEntries = %d bytes, %q, %v; want 0 bytes, one departure, false", len(waiting), left, complete)
 	}
 }
 
-func TestLoads(t *testing.T) {
+func TestLoadsSurviveATornLine(t *testing.T) {
 	dir, now := t.TempDir(), time.Now().Truncate(time.Second)
 	m := newMeter(dir, func() Counts {
 		return Counts{Requests: 120, Slow: 12, SlowWrites: 3, Leaders: 2, Refused: 1, Away: 1500 * time.Millisecond}
 	})
-	m.began, m.before = now.Add(-time.Minute), Counts{Leaders: 1}
+	m.began, m.startCounts = now.Add(-time.Minute), Counts{Leaders: 1}
 	old := Load{At: now.Add(-time.Hour), Requests: 5, Slow: 1, Leaders: -1}
 	if err := writeLines(dir, loadsFile, os.O_TRUNC, old.line()); err != nil {
 		t.Fatal(err)
@@ -105,8 +105,8 @@ func TestNextLog(t *testing.T) {
 	}
 }
 
-// begun returns a writer that has written the first snapshot of a tree.
-func begun(t *testing.T) *writer {
+// startedWriter returns a writer that has written the first snapshot of a tree.
+func startedWriter(t *testing.T) *writer {
 	t.Helper()
 	k := New(Options{Dir: t.TempDir(), Age: time.Hour, Size: 1 << 30, Count: func() Counts { return Counts{} }})
 	k.Begin(replica.New(zerolog.Nop(), replica.Hooks{}))
@@ -120,9 +120,9 @@ func begun(t *testing.T) *writer {
 
 // A Filler looks up the log of a run as soon as it sees the run. With an older log, it would find nothing to fill.
 func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
-	w := begun(t)
-	w.kept, w.k.first = nil, newScan(w.k.r)
-	w.k.first.begun, w.k.first.at = 7, time.Now().Add(-time.Second) // the snapshot takes a second
+	w := startedWriter(t)
+	w.currentRun, w.k.firstScan = nil, newScan(w.k.r)
+	w.k.firstScan.startZxid, w.k.firstScan.startedAt = 7, time.Now().Add(-time.Second) // the snapshot takes a second
 	if err := w.startSnapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := files.LogAt(w.kept.Since)
+	got, err := files.LogAt(w.currentRun.Since)
 	if got != 7 || err != nil {
 		t.Errorf("LogAt(the start of the run) = %d, %v; want 7", got, err)
 	}
@@ -138,10 +138,10 @@ func TestLogIsReadableWhenItsRunBegins(t *testing.T) {
 
 // Beyond the snapshot that ends a gap, another member may have writes that a restore has undone.
 func TestGapEndsAtItsSnapshot(t *testing.T) {
-	w := begun(t)
-	w.kept, w.k.first = nil, newScan(w.k.r)
-	w.k.first.begun = 7
-	w.k.Applied(100, &record.Txn{Time: w.k.first.at.UnixMilli()}, nil)
+	w := startedWriter(t)
+	w.currentRun, w.k.firstScan = nil, newScan(w.k.r)
+	w.k.firstScan.startZxid = 7
+	w.k.Applied(100, &record.Txn{Time: w.k.firstScan.startedAt.UnixMilli()}, nil)
 	if err := w.startSnapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func TestGapEndsAtItsSnapshot(t *testing.T) {
 		got = r
 		return nil
 	}}
-	err := f.fill(t.Context(), Request{Until: w.kept.Since})
+	err := f.fill(t.Context(), Request{Until: w.currentRun.Since})
 	if got.Last != 7 || err != nil {
 		t.Errorf("fill has asked for %+v, %v; want the transactions up to 7", got, err)
 	}
@@ -186,16 +186,16 @@ func TestLogLimit(t *testing.T) {
 }
 
 // A small amount of data waits for flushInterval, and a large amount is written at once.
-func TestEnough(t *testing.T) {
+func TestLargeBacklogIsFlushedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begun(t)
+		w := startedWriter(t)
 		done := make(chan error)
 		go func() { done <- w.wait(t.Context()) }()
 		for i, size := range []int{flushBytes / 2, flushBytes / 2, 10} {
 			w.k.Applied(znode.Zxid(i+1), &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a", Data: make([]byte, size)}}}, []int32{1})
 			synctest.Wait()
-			if want := []znode.Zxid{0, 2, 2}[i]; w.last != want {
-				t.Errorf("after %d transactions, %d are written", i+1, w.last)
+			if want := []znode.Zxid{0, 2, 2}[i]; w.lastZxid != want {
+				t.Errorf("after %d transactions, %d are written", i+1, w.lastZxid)
 			}
 		}
 		if err := <-done; err != nil {
@@ -205,37 +205,37 @@ func TestEnough(t *testing.T) {
 }
 
 // When transactions are dropped, the run ends as Failed at the time up to which the Keeper saw all changes.
-func TestMissing(t *testing.T) {
-	for what, leaveOut := range map[string]func(k *Keeper, known time.Time){
-		"replaced": func(k *Keeper, known time.Time) { k.Replaced(known) },
+func TestDroppedTransactionsFailTheRun(t *testing.T) {
+	for what, leaveOut := range map[string]func(k *Keeper, completeUntil time.Time){
+		"replaced": func(k *Keeper, completeUntil time.Time) { k.Replaced(completeUntil) },
 		"too much": func(k *Keeper, _ time.Time) { k.dropped = true },
 	} {
-		w := begun(t)
-		known := w.kept.Since.Add(time.Minute).Truncate(time.Millisecond)
-		until := known
+		w := startedWriter(t)
+		completeUntil := w.currentRun.Since.Add(time.Minute).Truncate(time.Millisecond)
+		until := completeUntil
 		if what == "replaced" {
-			until = known.Add(time.Minute)
+			until = completeUntil.Add(time.Minute)
 		}
-		if err := w.kept.extend(until); err != nil {
+		if err := w.currentRun.extend(until); err != nil {
 			t.Fatal(err)
 		}
-		leaveOut(w.k, known)
+		leaveOut(w.k, completeUntil)
 		if err := w.startSnapshot(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		all, err := Runs(w.k.o.Dir, time.Time{})
-		if err != nil || len(all) != 2 || all[0].End != Failed || !all[0].Until.Equal(known) || all[1].End != Running {
+		if err != nil || len(all) != 2 || all[0].End != Failed || !all[0].Until.Equal(completeUntil) || all[1].End != Running {
 			t.Errorf("%s: %+v, %v", what, all, err)
 		}
-		if _, _, whole := w.k.takeEntries(nil); !whole {
+		if _, _, complete := w.k.takeEntries(nil); !complete {
 			t.Errorf("%s: something is missing after the new snapshot", what)
 		}
 	}
 }
 
 // snapshotDeleted returns true only if the snapshot is certainly gone.
-func TestDeleted(t *testing.T) {
-	w := begun(t)
+func TestSnapshotCountsAsDeletedOnlyIfCertain(t *testing.T) {
+	w := startedWriter(t)
 	if w.snapshotDeleted() {
 		t.Error("it is there")
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/disk"
 )
 
+// This file reads and writes the text files next to the logs, which have one entry per line.
+
 const (
 	// maxLineBytes limits the length of a line. It is large because paths may be long.
 	maxLineBytes = 16 << 20
@@ -29,12 +31,12 @@ func readLines(dir, name string, each func(line string)) error {
 	return readPeriod(dir, name, nil, time.Time{}, time.Time{}, each)
 }
 
-// dater returns the time of a line from its first bytes, or the zero time.
-type dater func(line []byte) time.Time
+// lineTimeFunc returns the time of a line from its first bytes, or the zero time.
+type lineTimeFunc func(line []byte) time.Time
 
 // readPeriod is readLines for a file whose lines are in chronological order, unless the clock has jumped. It skips
 // most of those that are not between since and until, but not the last one before since. A zero until is no limit.
-func readPeriod(dir, name string, timeOf dater, since, until time.Time, each func(line string)) error {
+func readPeriod(dir, name string, timeOf lineTimeFunc, since, until time.Time, each func(line string)) error {
 	in, err := os.Open(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -69,7 +71,7 @@ type lineStart struct {
 }
 
 // blockStarts returns the first line of each block, and then a position beyond the file's end.
-func blockStarts(in io.ReaderAt, timeOf dater) []lineStart {
+func blockStarts(in io.ReaderAt, timeOf lineTimeFunc) []lineStart {
 	starts, probe := []lineStart{{}}, make([]byte, probeBytes)
 	for offset := int64(0); timeOf != nil; offset += blockBytes {
 		n, _ := in.ReadAt(probe, offset) // reading the lines reports errors
@@ -93,8 +95,8 @@ func leadingNumber(text []byte, end string) (number int64, ok bool) {
 	return number, found && err == nil
 }
 
-// writeLines appends text to such a file if how is os.O_APPEND, and replaces the file if how is os.O_TRUNC. If
-// the disk is full, a replacement leaves the old content intact.
+// writeLines appends text to a text file next to the logs if how is os.O_APPEND, and replaces the file if how is
+// os.O_TRUNC. If the disk is full, a replacement leaves the old content intact.
 func writeLines(dir, name string, how int, text []byte) error {
 	file := filepath.Join(dir, name)
 	if how == os.O_TRUNC {
@@ -108,7 +110,7 @@ func writeLines(dir, name string, how int, text []byte) error {
 	return errors.Join(err, out.Close())
 }
 
-// keepLines replaces such a file with as many of the last lines of text as fit into size bytes.
+// keepLines replaces a text file next to the logs with as many of the last lines of text as fit into size bytes.
 func keepLines(dir, name string, text []byte, size int64) error {
 	if over := int64(len(text)) - size; over > 0 {
 		_, text, _ = bytes.Cut(text[over-1:], []byte("\n"))
@@ -119,7 +121,7 @@ func keepLines(dir, name string, text []byte, size int64) error {
 	return writeLines(dir, name, os.O_TRUNC, text)
 }
 
-// sizeOf returns the size of such a file, or 0.
+// sizeOf returns the size of a text file next to the logs, or 0.
 func sizeOf(dir, name string) int64 {
 	info, err := os.Stat(filepath.Join(dir, name))
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Load describes the server's work and its problems in a period that starts at At. The period lasts at most a
-// minute, unless the process was paused for longer.
+// Load describes the server's load and its failures in a period that starts at At. The period lasts at most a minute,
+// unless the process was paused for longer.
 type Load struct {
 	At time.Time
 	// Requests and Slow are the numbers of requests and of slow requests per second.
@@ -74,50 +74,50 @@ func timeOfLoad(line []byte) time.Time {
 // meter writes one line of load per minute. It also starts a new line when an outage begins or ends, so that
 // the file shows when the outage happened.
 type meter struct {
-	dir    string
-	count  func() Counts
-	began  time.Time
-	before Counts // the counts at began
-	seen   Counts // the counts at the last sample
+	dir         string
+	count       func() Counts
+	began       time.Time
+	startCounts Counts // the counts at began
+	lastCounts  Counts // the counts at the last sample
 }
 
 func newMeter(dir string, count func() Counts) *meter {
 	counts := count()
-	return &meter{dir: dir, count: count, began: time.Now(), before: counts, seen: counts}
+	return &meter{dir: dir, count: count, began: time.Now(), startCounts: counts, lastCounts: counts}
 }
 
 // sample reads the counts. It writes a line if the current one covers at least the given time, or if an outage
 // has begun or ended.
 func (m *meter) sample(least time.Duration) error {
-	now, seen := time.Now(), m.seen
-	m.seen = m.count()
-	earlier, lately := seen.Away-m.before.Away, m.seen.Away-seen.Away
+	now, seen := time.Now(), m.lastCounts
+	m.lastCounts = m.count()
+	earlier, lately := seen.Away-m.startCounts.Away, m.lastCounts.Away-seen.Away
 	if onset := now.Add(-lately); earlier == 0 && lately > 0 && onset.Sub(m.began) >= time.Second {
-		if err := m.cut(onset, seen); err != nil {
+		if err := m.endLine(onset, seen); err != nil {
 			return err
 		}
 	}
 	if over := earlier > 0 && lately == 0; !over && now.Sub(m.began) < least {
 		return nil
 	}
-	return m.cut(now, m.seen)
+	return m.endLine(now, m.lastCounts)
 }
 
-// cut ends the current line at the given time and counts, writes it, and begins the next.
-func (m *meter) cut(at time.Time, counts Counts) error {
+// endLine ends the current line at the given time and counts, writes it, and begins the next.
+func (m *meter) endLine(at time.Time, counts Counts) error {
 	passed := at.Sub(m.began).Seconds()
 	l := Load{
 		At: m.began, Leaders: -1,
-		Requests:   float64(max(counts.Requests-m.before.Requests, 0)) / passed,
-		Slow:       float64(max(counts.Slow-m.before.Slow, 0)) / passed,
-		SlowWrites: counts.SlowWrites - m.before.SlowWrites,
-		Refused:    counts.Refused - m.before.Refused,
-		Away:       counts.Away - m.before.Away,
+		Requests:   float64(max(counts.Requests-m.startCounts.Requests, 0)) / passed,
+		Slow:       float64(max(counts.Slow-m.startCounts.Slow, 0)) / passed,
+		SlowWrites: counts.SlowWrites - m.startCounts.SlowWrites,
+		Refused:    counts.Refused - m.startCounts.Refused,
+		Away:       counts.Away - m.startCounts.Away,
 	}
 	if counts.Leaders >= 0 {
-		l.Leaders = counts.Leaders - m.before.Leaders
+		l.Leaders = counts.Leaders - m.startCounts.Leaders
 	}
-	m.began, m.before = at, counts
+	m.began, m.startCounts = at, counts
 	return writeLines(m.dir, loadsFile, os.O_APPEND, l.line())
 }
 

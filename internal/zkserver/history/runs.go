@@ -14,7 +14,7 @@ type Run struct {
 	End          End
 }
 
-// End says how a Run ended.
+// End describes how a Run ended.
 type End string
 
 // The ways in which a Run can end.
@@ -66,8 +66,8 @@ func runLines(all []Run) (text []byte) {
 // run is the current Run. It keeps the last line of runsFile up to date.
 type run struct {
 	Run
-	out *os.File
-	at  int64 // offset of its line
+	out    *os.File
+	offset int64 // offset of its line
 }
 
 // beginRun starts a run at began, and deletes the runs that ended before forget.
@@ -76,7 +76,7 @@ func beginRun(dir string, began, forget time.Time) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Run: Run{Since: began, Until: began, End: Running}, at: int64(len(before)) * runLineBytes}
+	r := &run{Run: Run{Since: began, Until: began, End: Running}, offset: int64(len(before)) * runLineBytes}
 	if err := writeLines(dir, runsFile, os.O_TRUNC, runLines(append(before, r.Run))); err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (r *run) extend(until time.Time) error {
 	if r.Until = until; until.Before(r.Since) { // the clock was set back
 		r.Since = until
 	}
-	_, err := r.out.WriteAt(runLines([]Run{r.Run}), r.at)
+	_, err := r.out.WriteAt(runLines([]Run{r.Run}), r.offset)
 	return err
 }
 

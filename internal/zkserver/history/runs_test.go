@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
-func TestRuns(t *testing.T) {
+func TestRunsSurviveATornLine(t *testing.T) {
 	dir, began := t.TempDir(), time.UnixMilli(1772359200000)
 	at := func(seconds int) time.Time { return began.Add(time.Duration(seconds) * time.Second) }
 	for i, end := range []End{Stopped, Failed, Running} {
@@ -43,7 +43,7 @@ func TestRuns(t *testing.T) {
 	}
 }
 
-func TestDepartures(t *testing.T) {
+func TestDeparturesAreReadBackUntilPurged(t *testing.T) {
 	dir, k := t.TempDir(), New(Options{})
 	old, left := record.Ephemeral{Session: 1, Since: 5, Path: "/hbase/rs/a"}, record.Ephemeral{Session: 2, Since: 6, Path: "/hbase/rs/b\n"}
 	why := record.Departure{Cause: record.CauseServerDied, Left: 1000, Heard: 900, Silence: 12, Connection: record.ConnectionEnded, Server: "s"}

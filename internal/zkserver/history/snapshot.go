@@ -16,40 +16,44 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file decides when a snapshot is due, writes it while the tree keeps changing, and deletes the files that exceed
+// the limits on age and size.
+
 // maxScanBatch is how many znodes a scan reads at a time. No change can be applied meanwhile.
 const maxScanBatch = 256
 
 // startSnapshot writes a snapshot, starts a new log after it, and purges old files.
 func (w *writer) startSnapshot(ctx context.Context) error {
 	defer supervisor.Within(ctx, w.k.snapshotTime())()
-	k, tree := w.k, w.k.first
-	if k.first = nil; tree == nil {
-		if known, some := k.takeMissing(); some { // from here on, the log gets every change that the snapshot may lack
-			if err := w.fail(known); err != nil {
+	k, tree := w.k, w.k.firstScan
+	if k.firstScan = nil; tree == nil {
+		// From here on, the log gets every change that the snapshot may lack.
+		if completeUntil, dropped := k.takeMissing(); dropped {
+			if err := w.fail(completeUntil); err != nil {
 				return err
 			}
 		}
 		tree = newScan(k.r)
 	}
-	if w.kept == nil { // a tree is loaded by a linearizable read, so it is behind its history only if it has gone back
-		if err := persistence.AbandonAfter(k.o.Dir, tree.begun); err != nil {
+	if w.currentRun == nil { // a tree is loaded by a linearizable read, so only a rollback puts it behind its history
+		if err := persistence.AbandonAfter(k.o.Dir, tree.startZxid); err != nil {
 			return err
 		}
 	}
-	lead := w.lead(tree)
-	err := persistence.Keep(k.o.Dir, tree.begun, func(out io.Writer) (znode.Zxid, error) {
+	lead := w.leadingTxn(tree)
+	err := persistence.Keep(k.o.Dir, tree.startZxid, func(out io.Writer) (znode.Zxid, error) {
 		err := tree.write(ctx, out)
-		return tree.seen, err
+		return tree.lastZxid, err
 	})
 	if err != nil {
 		return err
 	}
 	switch {
 	case w.log == nil:
-	case w.kept == nil: // the old log is followed by a gap
+	case w.currentRun == nil: // the old log is followed by a gap
 		err = w.log.Close()
 	default:
-		err = w.finishLog(tree.begun)
+		err = w.finishLog(tree.startZxid)
 	}
 	if err != nil {
 		return err
@@ -57,28 +61,30 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 	if err := w.beginLog(tree, lead); err != nil {
 		return err
 	}
-	w.begun, w.begunAt, w.last, w.rolled = tree.begun, tree.at, tree.begun, 0
-	if w.kept == nil {
-		if w.kept, err = beginRun(k.o.Dir, tree.at, time.Now().Add(-k.o.Age)); err != nil {
+	w.snapshotZxid, w.snapshotAt, w.lastZxid, w.closedLogBytes = tree.startZxid, tree.startedAt, tree.startZxid, 0
+	if w.currentRun == nil {
+		if w.currentRun, err = beginRun(k.o.Dir, tree.startedAt, time.Now().Add(-k.o.Age)); err != nil {
 			return err
 		}
 	}
 	return w.purge()
 }
 
-// lead returns the last transaction of a new snapshot if its log should begin with that, or else nil.
-//   - When a run begins, it dates the snapshot back to the last change, so that the earlier files expire in time.
+// leadingTxn returns the last transaction of a new snapshot if the new log should begin with that transaction, and
+// otherwise nil. There are two such cases:
+//   - When a run begins, the transaction dates the snapshot back to the last change, so that the earlier files expire
+//     in time.
 //   - Releases up to 1.6.0 skip a log that has no other transaction.
-func (w *writer) lead(tree *scan) (lead *datatree.Txn) {
-	if w.kept != nil && tree.begun != w.begun+1 {
+func (w *writer) leadingTxn(tree *scan) (lead *datatree.Txn) {
+	if w.currentRun != nil && tree.startZxid != w.snapshotZxid+1 {
 		return nil
 	}
 	files, err := persistence.Open(w.k.o.Dir, persistence.Options{})
 	if err != nil {
 		return nil
 	}
-	_ = files.ReadAfter(tree.begun-1, func(txn *datatree.Txn) bool { // the files need not have it
-		if txn.Zxid == tree.begun {
+	_ = files.ReadAfter(tree.startZxid-1, func(txn *datatree.Txn) bool { // the files may not contain it
+		if txn.Zxid == tree.startZxid {
 			lead, txn.Clients = txn, tree.clients
 		}
 		return false
@@ -89,20 +95,20 @@ func (w *writer) lead(tree *scan) (lead *datatree.Txn) {
 // beginLog opens the log of a new snapshot. If the tree has not changed, that log exists, and only its first entry
 // matters.
 func (w *writer) beginLog(tree *scan, lead *datatree.Txn) error {
-	log, err := persistence.NewLog(w.k.o.Dir, 0, tree.begun)
+	log, err := persistence.NewLog(w.k.o.Dir, 0, tree.startZxid)
 	if err != nil {
 		return err
 	}
 	w.log = log
-	led, err := log.Rewind()
-	if err == nil && !led && lead != nil {
+	hasLead, err := log.Rewind()
+	if err == nil && !hasLead && lead != nil {
 		err = log.Write(lead.Append(nil))
 	}
 	if err != nil {
 		return err
 	}
 	// An empty transaction records the snapshot's time and the clients of its sessions.
-	empty := datatree.Txn{Zxid: tree.begun, Time: tree.at.UnixMilli(), Clients: tree.clients}
+	empty := datatree.Txn{Zxid: tree.startZxid, Time: tree.startedAt.UnixMilli(), Clients: tree.clients}
 	return errors.Join(log.Write(empty.Append(nil)), log.Flush()) // a Filler that sees the new run must find its log
 }
 
@@ -119,16 +125,16 @@ func (k *Keeper) takeUpTo(last znode.Zxid) (until entries) {
 	return until
 }
 
-// scan reads r's tree while it changes. It skips znodes that were created after begun, because the log has them.
+// scan reads r's tree while it changes. It skips znodes that were created after startZxid, because the log has them.
 type scan struct {
-	r           *replica.Replica
-	begun, seen znode.Zxid // the tree's zxid at the first batch, and at the latest one
-	at          time.Time  // the time of the first batch
-	sessions    map[znode.SessionID]int32
-	clients     map[znode.SessionID]record.Client
-	acls        [][]znode.ACL
-	walk        *replica.Walk
-	found       []scannedNode // the znodes of the latest batch
+	r                   *replica.Replica
+	startZxid, lastZxid znode.Zxid // the tree's zxid at the first batch, and at the latest one
+	startedAt           time.Time  // the time of the first batch
+	sessions            map[znode.SessionID]int32
+	clients             map[znode.SessionID]record.Client
+	acls                [][]znode.ACL
+	walk                *replica.Walk
+	batch               []scannedNode // the znodes of the latest batch
 }
 
 type scannedNode struct {
@@ -138,9 +144,12 @@ type scannedNode struct {
 
 // newScan starts a scan and reads its first batch. A small tree fits in that batch, so its snapshot is exact.
 func newScan(r *replica.Replica) *scan {
-	s := &scan{r: r, sessions: map[znode.SessionID]int32{}, clients: map[znode.SessionID]record.Client{}, walk: replica.NewWalk(znode.Root)}
+	s := &scan{
+		r: r, sessions: map[znode.SessionID]int32{}, clients: map[znode.SessionID]record.Client{},
+		walk: replica.NewWalk(znode.Root),
+	}
 	r.View(func(v *replica.View) {
-		s.begun, s.at, s.acls = v.Zxid(), time.Now(), slices.Collect(v.ACLs())
+		s.startZxid, s.startedAt, s.acls = v.Zxid(), time.Now(), slices.Collect(v.ACLs())
 		for id, session := range v.Sessions() {
 			s.sessions[id] = session.Timeout
 			if session.Client != (record.Client{}) {
@@ -154,10 +163,10 @@ func newScan(r *replica.Replica) *scan {
 
 // readBatch reads the next batch of znodes.
 func (s *scan) readBatch(v *replica.View) {
-	s.seen, s.found = v.Zxid(), s.found[:0]
+	s.lastZxid, s.batch = v.Zxid(), s.batch[:0]
 	for p, n := range s.walk.Next(v, maxScanBatch) {
-		if n.Czxid <= s.begun {
-			s.found = append(s.found, scannedNode{p, datatree.Node{Node: n.Node, Creates: n.Creates, Pzxid: n.Pzxid}})
+		if n.Czxid <= s.startZxid {
+			s.batch = append(s.batch, scannedNode{p, datatree.Node{Node: n.Node, Creates: n.Creates, Pzxid: n.Pzxid}})
 		}
 	}
 }
@@ -166,8 +175,8 @@ func (s *scan) readBatch(v *replica.View) {
 func (s *scan) write(ctx context.Context, out io.Writer) error {
 	w := datatree.NewWriter(out, s.sessions, slices.Values(s.acls))
 	for {
-		for i := range s.found {
-			w.Node(s.found[i].path, &s.found[i].node)
+		for i := range s.batch {
+			w.Node(s.batch[i].path, &s.batch[i].node)
 		}
 		if s.walk.Done() {
 			return w.Close()
@@ -219,15 +228,15 @@ func (k *Keeper) snapshotTime() time.Duration {
 }
 
 // logsFull reports whether the logs since the last snapshot have reached their limit.
-func (w *writer) logsFull() bool { return w.rolled+w.log.Size() > w.k.logLimit() }
+func (w *writer) logsFull() bool { return w.closedLogBytes+w.log.Size() > w.k.logLimit() }
 
-// snapshotDue reports whether the last snapshot is old, by the monotonic clock or by the one that dates the files. The
-// two differ after a machine was suspended.
+// snapshotDue reports whether the last snapshot is old, by the monotonic clock or by the wall clock. The two differ
+// after a machine was suspended.
 func (w *writer) snapshotDue() bool {
-	return w.logsFull() || max(time.Since(w.begunAt), time.Since(w.begunAt.Round(0))) >= w.k.snapshotInterval()
+	return w.logsFull() || max(time.Since(w.snapshotAt), time.Since(w.snapshotAt.Round(0))) >= w.k.snapshotInterval()
 }
 
-// purge deletes what is too old, and the oldest of what is too much.
+// purge deletes what exceeds Options.Age, and then the oldest data until the rest fits into Options.Size.
 func (w *writer) purge() error {
 	o := w.k.o
 	oldest := time.Now().Add(-o.Age)
@@ -236,17 +245,19 @@ func (w *writer) purge() error {
 	return errors.Join(err, persistence.Purge(o.Dir, o.Age, room))
 }
 
-// olderLogs keeps Fillers from the logs while those are divided. Nobody waits for it: each side tries again later.
-var olderLogs sync.RWMutex
+// olderLogsMu keeps a Filler from writing logs while trimInheritedFiles splits them. Neither side blocks on it: each
+// tries again later.
+var olderLogsMu sync.RWMutex
 
-// adopt brings within the limits what this writer has not written: the files of an earlier process, which may be a
-// release that took no snapshot for months, and those that a Filler has fetched.
-func (w *writer) adopt(ctx context.Context) error {
+// trimInheritedFiles applies the limits on age and size to files that this writer has not written: those that a Filler
+// has fetched, and those of an earlier process, whose release may have taken no snapshot for months. It splits long
+// logs, so that their parts can expire.
+func (w *writer) trimInheritedFiles(ctx context.Context) error {
 	o := w.k.o
-	if w.kept == nil || sizeOf(o.Dir, filledFile) == w.adopted || !olderLogs.TryLock() {
+	if w.currentRun == nil || sizeOf(o.Dir, filledFile) == w.filledSize || !olderLogsMu.TryLock() {
 		return nil
 	}
-	defer olderLogs.Unlock()
+	defer olderLogsMu.Unlock()
 	defer supervisor.Within(ctx, time.Duration(o.Size)*time.Microsecond)()
 	oldest, flushed := time.Now().Add(-o.Age), time.Now()
 	var failed error
@@ -264,6 +275,6 @@ func (w *writer) adopt(ctx context.Context) error {
 		o.Log.Warn().Err(err).Msg("cannot divide the history's long logs, so they expire later")
 	}
 	err = errors.Join(purgeFilled(o.Dir, oldest), w.purge())
-	w.adopted = sizeOf(o.Dir, filledFile)
+	w.filledSize = sizeOf(o.Dir, filledFile)
 	return err
 }

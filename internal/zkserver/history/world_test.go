@@ -42,7 +42,7 @@ type world struct {
 	tree    *replica.Replica
 	keeper  *history.Keeper
 	stepper history.Stepper
-	model   *hbasemodel.Model           // that of a member which never restarts
+	model   *hbasemodel.Model           // the model of a member that never restarts
 	servers map[string]record.Ephemeral // the region servers, by host
 	session znode.SessionID             // the last one
 	jump    znode.Zxid                  // is added to the next zxid
@@ -67,7 +67,7 @@ func inWorld(t *testing.T, age time.Duration, size int64, test func(*world)) {
 		replicatest.Create(t, st)
 		w.must(replicatest.Load(t.Context(), w.tree, st))
 		w.start()
-		w.found()
+		w.createCluster()
 		test(w)
 		w.must(w.stepper.Stop(true))
 	})
@@ -118,8 +118,8 @@ func (w *world) connect() znode.SessionID {
 	return w.session
 }
 
-// found creates an HBase with a master, and the region server that has hbase:meta.
-func (w *world) found() {
+// createCluster creates an HBase with a master, and the region server that has hbase:meta.
+func (w *world) createCluster() {
 	for _, p := range []znode.Path{"/other", "/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/backup-masters"} {
 		w.create(p, nil, 0)
 	}

@@ -28,9 +28,9 @@ const (
 	busyBytes = 24 << 10 // an hour; a week of them is twice the size
 )
 
-// TestYear lives through quiet weeks and busy ones, with restarts, elections, and region servers that come and go at
-// reused addresses.
-func TestYear(t *testing.T) {
+// TestYearStaysWithinTheLimits lives through quiet weeks and busy ones, with restarts, elections, and region servers
+// that come and go at reused addresses.
+func TestYearStaysWithinTheLimits(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Seeds)
 	seed := suite.Seed()
 	t.Logf("repeat this with: TEST_SEED=%d go test ./internal/zkserver/history -run TestYear", seed)
@@ -149,17 +149,18 @@ func (y *year) checkDepartures() {
 	}
 }
 
-// checkReport wants every departure from the time on that a report claims to know. That is all that the files have.
+// checkReport checks that a report has every departure in the period that it claims to cover, and that this period is
+// all that the files cover.
 func (y *year) checkReport(last time.Duration) {
 	i := y.report(last)
-	known := i.From
-	if oldest := replay.Oldest(y.o.Dir); oldest.After(known) {
-		known = oldest
+	completeUntil := i.From
+	if oldest := replay.Oldest(y.o.Dir); oldest.After(completeUntil) {
+		completeUntil = oldest
 	}
-	if i.Known.IsZero() != known.Equal(i.From) || !i.Known.IsZero() && !i.Known.Equal(known) {
-		y.Errorf("the report from %v is complete from %v on; want %v", i.From, i.Known, known)
+	if i.Known.IsZero() != completeUntil.Equal(i.From) || !i.Known.IsZero() && !i.Known.Equal(completeUntil) {
+		y.Errorf("the report from %v is complete from %v on; want %v", i.From, i.Known, completeUntil)
 	}
-	if got, want := lost(i), y.leftSince(known.Add(time.Millisecond)); got < want || got > y.leftSince(i.From) {
+	if got, want := lost(i), y.leftSince(completeUntil.Add(time.Millisecond)); got < want || got > y.leftSince(i.From) {
 		y.Errorf("the report from %v has %d departures; want %d", i.From, got, want)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file encodes and decodes forwarded requests in jute, ZooKeeper's serialization format.
+
 var errFrame = errors.New("relay: malformed frame")
 
 func appendRequest(dst []byte, r *tree.Request) []byte {
@@ -159,7 +161,10 @@ func decodeOp(cur *jute.Cursor, depth int) tree.Op {
 	case opCreate:
 		var r proto.CreateRequest
 		r.Decode(cur)
-		return tree.Create{Path: r.Path, Data: bytes.Clone(r.Data), ACL: r.ACL, Mode: r.Mode, Kind: tree.CreateKind(cur.Int()), TTL: cur.Long()}
+		return tree.Create{
+			Path: r.Path, Data: bytes.Clone(r.Data), ACL: r.ACL, Mode: r.Mode,
+			Kind: tree.CreateKind(cur.Int()), TTL: cur.Long(),
+		}
 	case opDelete, opCheck:
 		var r proto.DeleteRequest
 		if r.Decode(cur); kind == opCheck {

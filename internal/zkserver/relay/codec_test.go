@@ -27,7 +27,7 @@ var ops = []tree.Op{
 	tree.ForgetDepartures{Znodes: []record.Ephemeral{{Session: 1, Since: 2, Path: "/a"}, {Path: "/b"}}},
 }
 
-func TestRequests(t *testing.T) {
+func TestRequestsSurviveEncoding(t *testing.T) {
 	for i, op := range ops {
 		want := tree.Request{ForwardedBy: record.Forwarder{Number: 9}, Session: 1, Epoch: 2, From: "h:1", Now: 3, Op: op, Internal: i%2 == 0}
 		if !want.Internal {

@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/commit"
 )
 
+// This file is the forwarding server's side. It connects to the writer, sends writes in frames, and closes the
+// connection when the writer's heartbeats stop.
+
 const (
 	// heartbeatInterval is the time between two heartbeats of the writer. silenceTimeout is how long a link waits for
 	// one.
@@ -28,7 +31,7 @@ const (
 type Dialer struct {
 	// Secret returns the secret in the store, or nil if there is none.
 	Secret func() *record.Secret
-	// Members is as in Trust.
+	// Members has the same meaning as Trust.Members.
 	Members *Members
 	// Connect opens a connection. The default uses net.Dialer.
 	Connect func(ctx context.Context, address string) (net.Conn, error)

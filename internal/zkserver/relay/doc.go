@@ -4,9 +4,9 @@
 // The writer accepts a connection's writes in the order in which they were sent, and only during the term for which the
 // connection was opened. The dialing server reaches only the writer that it asked for.
 //
-// Connections use TLS 1.3. Members of a list present the certificates of their peer ports (Members), so a new secret
-// locks out everybody who had the old one. Other servers present a key that is derived from a secret in the store
-// (record.Secret). Members accept that key only while one of them has nothing else. Someone who learns a secret later
+// Connections use TLS 1.3. Members of a quorum with embedded etcd present the certificates of their peer ports
+// (Members), so a new shared secret locks out everybody who had the old one. Other servers present a key that is
+// derived from a secret in the store (record.Secret). Members do not accept that key. Someone who learns a secret later
 // cannot decrypt earlier traffic.
 //
 // A frame without writes announces that its sender serves clients, which Server.Followers counts. The writer sends

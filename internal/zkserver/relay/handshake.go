@@ -16,6 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
+// This file authenticates both sides of a connection with TLS. The application protocol name (ALPN) includes the
+// writer's id and term, so the handshake fails if either has changed.
+
 const handshakeTimeout = time.Second
 
 // Protocol is the prefix of the application protocol name (ALPN) in each TLS hello. A port that also carries other
@@ -47,14 +50,14 @@ func (t Trust) handshake(ctx context.Context, nc net.Conn, side func(net.Conn, *
 	return conn, conn.HandshakeContext(ctx)
 }
 
-// certifiedName is the server name in the hello of a server that has a member's certificate. Release 1.8.0
+// memberServerName is the server name in the hello of a server that has a member's certificate. Release 1.8.0
 // reads it.
-const certifiedName = "member.hquorum"
+const memberServerName = "member.hquorum"
 
 var (
-	errWrongSecret = errors.New("relay: the other side does not know the secret")
-	errNoSecret    = errors.New("relay: the store holds no secret yet")
-	errKeyRetired  = errors.New("relay: the other side has no member's certificate")
+	errWrongSecret         = errors.New("relay: the other side does not know the secret")
+	errNoSecret            = errors.New("relay: the store holds no secret yet")
+	errNoMemberCertificate = errors.New("relay: the other side has no member's certificate")
 )
 
 // Members holds the credentials with which the members of a quorum recognise each other at their peer ports.
@@ -63,7 +66,7 @@ type Members struct {
 	Authorities *x509.CertPool
 }
 
-// Listener is a listener whose callers must be Members.
+// Listener is a listener that accepts only Members.
 type Listener struct {
 	net.Listener
 	Members *Members
@@ -80,7 +83,7 @@ type Trust struct {
 	// Secret returns the secret in the store, or nil if there is none. It never changes, and every copy of the data
 	// has it.
 	Secret func() *record.Secret
-	// Members replaces Secret, unless it is nil.
+	// Members, if set, is used for authentication instead of Secret.
 	Members *Members
 }
 
@@ -90,7 +93,7 @@ func (t Trust) config(protocol string) (*tls.Config, error) {
 	if secret == nil {
 		return nil, errNoSecret
 	}
-	p := &proof{members: t.Members, key: ed25519.NewKeyFromSeed(secret[:])}
+	p := &authenticator{members: t.Members, key: ed25519.NewKeyFromSeed(secret[:])}
 	config := &tls.Config{
 		MinVersion:                  tls.VersionTLS13,
 		NextProtos:                  []string{protocol},
@@ -103,18 +106,18 @@ func (t Trust) config(protocol string) (*tls.Config, error) {
 		DynamicRecordSizingDisabled: true,
 	}
 	if t.Members != nil {
-		config.ServerName = certifiedName
+		config.ServerName = memberServerName
 	}
 	return config, nil
 }
 
-// proof is one side's part in a handshake.
-type proof struct {
+// authenticator presents one side's certificate in a handshake, and verifies the other side's.
+type authenticator struct {
 	members *Members
 	key     ed25519.PrivateKey
 }
 
-func (p *proof) present() (*tls.Certificate, error) {
+func (p *authenticator) present() (*tls.Certificate, error) {
 	if p.members != nil {
 		return p.members.Certificate()
 	}
@@ -122,11 +125,11 @@ func (p *proof) present() (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: p.key}, err
 }
 
-func (p *proof) verify(state tls.ConnectionState) error {
+func (p *authenticator) verify(state tls.ConnectionState) error {
 	leaf := state.PeerCertificates[0]
 	if p.key.Public().(ed25519.PublicKey).Equal(leaf.PublicKey) {
 		if p.members != nil {
-			return errKeyRetired
+			return errNoMemberCertificate
 		}
 		return nil
 	}

@@ -33,8 +33,8 @@ func withSecret(t *testing.T, shared string) Trust {
 	return trust
 }
 
-// meet returns the errors of both sides of a handshake.
-func meet(t *testing.T, client, server Trust) error {
+// handshakeBetween returns the errors of both sides of a handshake.
+func handshakeBetween(t *testing.T, client, server Trust) error {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -75,7 +75,7 @@ func TestWhoTrustsWhom(t *testing.T) {
 		"two servers on an external etcd":   {withKey(7), withKey(7), true},
 		"servers of two different prefixes": {withKey(7), withKey(8), false},
 	} {
-		for _, err := range []error{meet(t, c.a, c.b), meet(t, c.b, c.a)} {
+		for _, err := range []error{handshakeBetween(t, c.a, c.b), handshakeBetween(t, c.b, c.a)} {
 			if (err == nil) != c.want {
 				t.Errorf("%s: the handshake ends with %v; want it to succeed: %v", name, err, c.want)
 			}

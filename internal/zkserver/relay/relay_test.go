@@ -25,7 +25,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// slow makes every change of the watch late.
+// slow delays every change that the watch delivers.
 func slow(d time.Duration) func(memstore.Call) memstore.Fault {
 	return func(c memstore.Call) memstore.Fault {
 		if c.Method == memstore.Emit {
@@ -35,8 +35,8 @@ func slow(d time.Duration) func(memstore.Call) memstore.Fault {
 	}
 }
 
-// Writes that another server does are answered between the right events.
-func TestOrder(t *testing.T) {
+// Forwarded writes are answered between the right events.
+func TestForwardedWritesAreAnsweredBetweenTheRightEvents(t *testing.T) {
 	for _, late := range []time.Duration{0, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			_, ann, bob := two(t, nil, slow(late))
@@ -46,7 +46,8 @@ func TestOrder(t *testing.T) {
 			var want []string
 			var replies []*reply
 			for i := range 20 {
-				replies = append(replies, bob.submit(who, create(child(i))), bob.submit(who, create(child(i)))) // which exists
+				// The second create fails, because the znode exists.
+				replies = append(replies, bob.submit(who, create(child(i))), bob.submit(who, create(child(i))))
 				want = append(want, "event "+string(child(i)), "reply "+string(child(i)), "reply "+string(child(i)))
 			}
 			pass(2 * time.Second)
@@ -66,8 +67,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// An error is answered when the tree shows why.
-func TestErrorsAreTrueHere(t *testing.T) {
+// An error is returned only once this server's replica shows its cause.
+func TestErrorIsAnsweredOnceTheReplicaShowsItsCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ann, bob := two(t, nil, slow(100*time.Millisecond))
 		ann.must(session{}, create("/p/x"))
@@ -87,7 +88,7 @@ func TestErrorsAreTrueHere(t *testing.T) {
 	})
 }
 
-// Another server may take longer requests than this one does from its clients.
+// Another server may accept longer requests from its clients than this one does.
 func TestLongRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, bob := two(t, nil, nil)
@@ -124,8 +125,7 @@ func look(n *node, p znode.Path) (data []byte, version int32, ok bool) {
 	return data, version, ok
 }
 
-// TestWriterDies: whenever the writer dies, what was handed to it is done once, in order, and
-// whoever asked hears what became of it.
+// No matter when the writer dies, forwarded writes are performed once and in order, and each is answered.
 func TestWriterDies(t *testing.T) {
 	for name, fault := range map[string]memstore.Fault{
 		"before it writes": {Outcome: memstore.LostRequest}, "when it has written": {Outcome: memstore.LostAnswer},
@@ -174,9 +174,8 @@ func TestWriterDies(t *testing.T) {
 	}
 }
 
-// Whoever writes for all may go at any time: the next one takes over, in the order
-// of each session, and nothing is done twice.
-func TestSuccession(t *testing.T) {
+// The writer may stop at any time. The next one keeps the order of each session's writes, and performs none twice.
+func TestTakeOverKeepsOrderAndRepeatsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, bob := two(t, nil, nil)
 		cid := w.start("cid", nil)
@@ -216,15 +215,14 @@ func TestSuccession(t *testing.T) {
 	})
 }
 
-// A server that has lost the store to another one takes no more writes: they go to
-// that one.
-func TestRefused(t *testing.T) {
+// A writer that has been replaced accepts no more writes. They go to the new writer.
+func TestReplacedWriterAcceptsNoWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, bob := two(t, nil, slow(200*time.Millisecond))
 		bob.must(session{}, create("/p/bob"))
 		cid := w.start("cid", nil)
 		w.mu.Lock()
-		delete(w.nodes, "ann") // cid cannot reach her, and takes over
+		delete(w.nodes, "ann") // cid cannot reach ann, and takes over
 		w.mu.Unlock()
 		cid.must(session{}, create("/p/cid"))
 		if _, me := cid.Head(); !me {
@@ -243,9 +241,9 @@ func TestRefused(t *testing.T) {
 	})
 }
 
-// TestRestart: a server that finds its own address under a former name takes the store
-// without a warning, unless whoever has that name lives.
-func TestRestart(t *testing.T) {
+// A server that finds its own address under another id takes over without a warning, unless the server with that id is
+// still alive.
+func TestRestartedServerTakesOverWithoutWarning(t *testing.T) {
 	for _, lives := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -275,8 +273,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// Two that cannot reach each other write each for itself.
-func TestEstranged(t *testing.T) {
+// Two servers that cannot reach each other each write to the store themselves.
+func TestDisconnectedServersWriteForThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, bob := two(t, nil, nil)
 		w.reachOnly()
@@ -291,7 +289,7 @@ func TestEstranged(t *testing.T) {
 }
 
 // Two servers that have each failed to reach the other once do not go on competing for the store.
-func TestReconciled(t *testing.T) {
+func TestServersForwardAgainAfterFailedDials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, bob := two(t, nil, nil)
 		w.reachOnly()
@@ -308,9 +306,9 @@ func TestReconciled(t *testing.T) {
 	})
 }
 
-// Whoever does not know the secret, or is not the one that is meant, is refused on
-// either side: CVE-2023-44981 let strangers join ZooKeeper's servers.
-func TestStrangers(t *testing.T) {
+// A connection fails if the secret, the writer or the term is wrong. Compare CVE-2023-44981, which let unauthenticated
+// servers join a ZooKeeper ensemble.
+func TestWrongSecretWriterOrTermIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ann, bob := two(t, nil, nil)
 		head, _ := ann.Head()
@@ -333,7 +331,7 @@ func TestStrangers(t *testing.T) {
 		}
 		mine, theirs := net.Pipe()
 		ann.listener.conns <- theirs
-		stranger := tls.Client(mine, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // he takes whoever answers
+		stranger := tls.Client(mine, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // any server will do
 		_, err := stranger.Write([]byte("x"))
 		if err == nil {
 			_, err = stranger.Read(make([]byte, 1))
@@ -344,8 +342,8 @@ func TestStrangers(t *testing.T) {
 	})
 }
 
-// Nobody between two servers can read what one hands to the other.
-func TestSecrecy(t *testing.T) {
+// Forwarded writes are not readable on the network.
+func TestForwardedWritesAreEncrypted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ann, bob := two(t, nil, nil)
 		var sent bytes.Buffer
@@ -371,7 +369,7 @@ func TestSecrecy(t *testing.T) {
 	})
 }
 
-// recorded is a connection that keeps what is written.
+// recorded is a connection that records what is written.
 type recorded struct {
 	net.Conn
 	sent *bytes.Buffer
@@ -382,8 +380,8 @@ func (r recorded) Write(b []byte) (int, error) {
 	return r.Conn.Write(b)
 }
 
-// A server that is better placed takes the writing over, in good order.
-func TestTakesOver(t *testing.T) {
+// A server that is better placed takes over as the writer, and writes stay in order.
+func TestPreferredServerTakesOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ann, _ := two(t, nil, nil)
 		var better atomic.Bool
@@ -415,8 +413,8 @@ func TestTakesOver(t *testing.T) {
 	})
 }
 
-// A writer that cannot reach the store is left after some seconds.
-func TestOutpaced(t *testing.T) {
+// A writer that cannot reach the store is replaced after a few seconds.
+func TestStalledWriterIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stuck atomic.Bool
 		_, _, bob := two(t, func(c memstore.Call) memstore.Fault {
@@ -441,8 +439,8 @@ func TestOutpaced(t *testing.T) {
 	})
 }
 
-// What was handed over in a term that has ended is not done, although the same server writes again.
-func TestFormerTerm(t *testing.T) {
+// A write that was forwarded in a term that has ended is dropped, even if the same server is the writer again.
+func TestWriteOfAnEndedTermIsDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ann, bob := two(t, nil, nil)
 		head, _ := ann.Head()

@@ -19,6 +19,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file is the writer's side. It accepts connections from other servers, submits their writes to the Committer, and
+// sends heartbeats for as long as its term lasts.
+
 // maxConns limits the connections of a Server. A quorum has only a few servers.
 const maxConns = 64
 
@@ -101,12 +104,12 @@ func (s *Server) Followers() (all, serving int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
-		heard := c.heard.Load()
-		if heard == nil {
+		lastFrameAt := c.lastFrameAt.Load()
+		if lastFrameAt == nil {
 			continue
 		}
 		all++
-		if time.Since(*heard) < servingTimeout {
+		if time.Since(*lastFrameAt) < servingTimeout {
 			serving++
 		}
 	}
@@ -152,13 +155,13 @@ func (s *Server) Close() error {
 
 // conn is a connection from another server.
 type conn struct {
-	s      *Server
-	nc     net.Conn        // the accepted connection
-	tls    *tls.Conn       // on top of nc
-	ctx    context.Context // for Committer.Submit
-	cancel context.CancelFunc
-	term   znode.Zxid
-	heard  atomic.Pointer[time.Time] // when the handshake or the last frame arrived; nil before the handshake
+	s           *Server
+	nc          net.Conn        // the accepted connection
+	tls         *tls.Conn       // on top of nc
+	ctx         context.Context // for Committer.Submit
+	cancel      context.CancelFunc
+	term        znode.Zxid
+	lastFrameAt atomic.Pointer[time.Time] // when the handshake or the last frame arrived; nil before the handshake
 }
 
 func newConn(s *Server, nc net.Conn) *conn {
@@ -202,7 +205,7 @@ func (c *conn) readWrites() error {
 	r := bufio.NewReaderSize(c.tls, fullFrameBytes)
 	for {
 		now := time.Now()
-		c.heard.Store(&now)
+		c.lastFrameAt.Store(&now)
 		frame, err := proto.ReadFrame(r, maxFrameBytes)
 		if err == nil {
 			err = c.submit(frame)
