@@ -38,7 +38,8 @@ var metaCases = []ruleCase{
 			p.leave("rs/"+rs[0].String(), hbasemodel.CauseClosed, 0)
 			p.serve(payload.ServerName{Host: rs[0].Host, Port: 16020, StartCode: 2000}, 21, version)
 		},
-		subject: "/hbase/meta-region-server", says: []string{"A later process runs at that address: 10.0.0.1,16020,2000"},
+		subject: "/hbase/meta-region-server",
+		says:    []string{"A later process runs at that address: 10.0.0.1,16020,2000"},
 	},
 	{
 		rule: "T2", how: "no location",
