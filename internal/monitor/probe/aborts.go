@@ -38,19 +38,19 @@ import (
 // The source of truth is HBase: HRegionServer.abort, MasterRpcServices.reportRSFatalError and MasterDumpServlet.
 
 const (
-	// abortInterval is how often WatchAborts looks for questions that are due.
+	// abortInterval is how often WatchAborts checks whether a request is due.
 	abortInterval = 500 * time.Millisecond
-	// minInterval bounds how often it looks while many servers exit.
+	// minInterval is the shortest time between two such checks, which matters while many servers exit.
 	minInterval = 10 * time.Millisecond
-	// turnDelay is how long a member waits for each member that is ahead of it.
-	turnDelay = 1500 * time.Millisecond
+	// staggerDelay is how long a member waits for each member that is ahead of it, so that usually only one asks.
+	staggerDelay = 1500 * time.Millisecond
 	// A member sends a master at most burst requests in a row, and then one in each requestInterval.
 	burst, requestInterval = 3, 10 * time.Second
 	// A member asks about an exit at most maxAttempts times, requestInterval apart, and not after maxAge.
 	maxAttempts, maxAge = 3, 10 * time.Minute
 	// abortTimeout is how long an abort may take: the default of hbase.regionserver.abort.timeout.
 	abortTimeout = 20 * time.Minute
-	// recordTimeout bounds storing what a master has answered.
+	// recordTimeout bounds the call of AbortOptions.Record.
 	recordTimeout = 10 * time.Second
 	// maxRequests bounds the concurrent requests for all clusters.
 	maxRequests = 8
@@ -62,27 +62,28 @@ type AbortOptions struct {
 	Model *hbasemodel.Model
 	// Record stores the Exit and the AbortReason of departures, so that they appear in the Model of every member.
 	Record func(context.Context, []hbasemodel.Departure) error
-	// Ahead returns how many members get their turn to ask before this one.
+	// Ahead returns how many members may ask the master before this one does.
 	Ahead func() int
-	// Origins returns where the connections of sessions come from.
+	// Origins returns the client address of each session.
 	Origins func(context.Context) map[hbasemodel.SessionID]netip.Addr
-	// Networks are where a master may be asked although its connection comes from elsewhere.
+	// Networks are the networks in which a master may be contacted even if its session connects from another address.
 	Networks []netip.Prefix
 	Resolve  func(ctx context.Context, network, host string) ([]netip.Addr, error)
-	// Credentials returns what the cluster under parent may get. See hbaseclient.NewWebClient.
+	// Credentials returns the credentials for the cluster under parent. See hbaseclient.NewWebClient.
 	Credentials func(parent string) hbaserpc.Options
 	Log         zerolog.Logger
 }
 
-// abortCluster is what WatchAborts remembers of one HBase.
+// abortCluster is the state that WatchAborts keeps for one cluster. Only the loop of WatchAborts uses limit and
+// pending. busy is set while a request is in flight, so that there is at most one for each cluster.
 type abortCluster struct {
-	web       *hbaseclient.WebClient
-	limit     *rate.Limiter
-	busy      atomic.Bool
-	questions map[string]dumpRequest // by the server's name
+	web     *hbaseclient.WebClient
+	limit   *rate.Limiter
+	busy    atomic.Bool
+	pending map[string]dumpRequest // by the server's name
 }
 
-// dumpRequest is an exit that has not been explained yet.
+// dumpRequest schedules the requests about an exit that has not been explained yet.
 type dumpRequest struct {
 	due      time.Time
 	attempts int
@@ -91,7 +92,7 @@ type dumpRequest struct {
 // WatchAborts asks the active masters about the region servers that exit, until ctx ends.
 func WatchAborts(ctx context.Context, o AbortOptions) {
 	var requests supervisor.Group
-	clusters, turns := map[string]*abortCluster{}, make(chan struct{}, maxRequests)
+	clusters, slots := map[string]*abortCluster{}, make(chan struct{}, maxRequests)
 	events := o.Model.Subscribe(o.Model.LastEvent())
 	for timeouts.Sleep(ctx, minInterval) == nil {
 		awaitExit(ctx, events)
@@ -105,12 +106,12 @@ func WatchAborts(ctx context.Context, o AbortOptions) {
 				}
 			}
 			c := clusters[found.Parent]
-			master, exits := unexplained(ctx, o.Model, found.Parent)
-			if c.busy.Load() || len(turns) == maxRequests || !c.attempt(exits, o.Ahead) {
+			master, exits := unexplainedExits(ctx, o.Model, found.Parent)
+			if c.busy.Load() || len(slots) == maxRequests || !c.startAttempt(exits, o.Ahead) {
 				continue
 			}
 			c.busy.Store(true)
-			turns <- struct{}{}
+			slots <- struct{}{}
 			requests.Go(ctx, func() {
 				defer supervisor.Within(ctx, hbaseclient.WebTimeout+recordTimeout)()
 				if err := o.explain(ctx, c.web, master, exits); err != nil && ctx.Err() == nil {
@@ -118,7 +119,7 @@ func WatchAborts(ctx context.Context, o AbortOptions) {
 						Msg("cannot learn from the master why a region server exited")
 				}
 				c.busy.Store(false)
-				<-turns
+				<-slots
 			})
 		}
 		maps.DeleteFunc(clusters, func(parent string, _ *abortCluster) bool { return !present[parent] })
@@ -126,8 +127,8 @@ func WatchAborts(ctx context.Context, o AbortOptions) {
 	requests.Wait()
 }
 
-// awaitExit waits until a region server leaves, or for abortInterval. There is no time to lose: if HDFS has failed,
-// the master aborts as soon as it tries to record the exit.
+// awaitExit waits until a region server leaves, or for abortInterval. The request must follow quickly: if HDFS has
+// failed, the master itself aborts as soon as it tries to record the exit.
 func awaitExit(ctx context.Context, events *hbasemodel.Subscription) {
 	ctx, cancel := context.WithTimeout(ctx, abortInterval)
 	defer cancel()
@@ -141,8 +142,8 @@ func awaitExit(ctx context.Context, events *hbasemodel.Subscription) {
 	}
 }
 
-// unexplained returns the active master, and the recent exits that it may know about.
-func unexplained(
+// unexplainedExits returns the active master, and the recent exits that it may know about.
+func unexplainedExits(
 	ctx context.Context, model *hbasemodel.Model, parent string,
 ) (master *hbasemodel.Master, exits []*hbasemodel.Leaver) {
 	defer supervisor.Step(ctx)()
@@ -167,17 +168,17 @@ func unexplained(
 	return masters.Active, exits
 }
 
-// attempt reports whether it is time to ask about the exits. If so, it counts the attempt.
-func (c *abortCluster) attempt(exits []*hbasemodel.Leaver, ahead func() int) bool {
+// startAttempt reports whether it is time to ask about the exits. If so, it counts the attempt.
+func (c *abortCluster) startAttempt(exits []*hbasemodel.Leaver, ahead func() int) bool {
 	now, open, due := time.Now(), map[string]dumpRequest{}, false
 	for _, l := range exits {
-		q, known := c.questions[l.Name]
+		q, known := c.pending[l.Name]
 		if !known {
-			q.due = now.Add(time.Duration(ahead()) * turnDelay)
+			q.due = now.Add(time.Duration(ahead()) * staggerDelay)
 		}
 		open[l.Name], due = q, due || q.attempts < maxAttempts && !now.Before(q.due)
 	}
-	if c.questions = open; !due || !c.limit.Allow() {
+	if c.pending = open; !due || !c.limit.Allow() {
 		return false
 	}
 	for name, q := range open {
@@ -186,8 +187,8 @@ func (c *abortCluster) attempt(exits []*hbasemodel.Leaver, ahead func() int) boo
 	return true
 }
 
-// expelled matches the exceptions with which a server aborts after it has lost its session.
-var expelled = regexp.MustCompile(`YouAreDeadException|SessionExpiredException`)
+// sessionLostPattern matches the exceptions with which a server aborts after it has lost its session.
+var sessionLostPattern = regexp.MustCompile(`YouAreDeadException|SessionExpiredException`)
 
 // explain asks the master about the exits, and records what its answer shows.
 func (o *AbortOptions) explain(
@@ -204,10 +205,10 @@ func (o *AbortOptions) explain(
 	var explained []hbasemodel.Departure
 	for _, l := range exits {
 		d := l.Departure
-		// Otherwise the report may have gone to the previous master.
+		// Unless this holds, the server may have sent its report to the previous master.
 		onlyMaster := !master.Since.After(l.Since) || l.Left.Sub(master.Since) > abortTimeout
 		switch reason, aborted := found.reasons[l.Name]; {
-		case aborted && l.Failed() && expelled.MatchString(reason):
+		case aborted && l.Failed() && sessionLostPattern.MatchString(reason):
 			continue
 		case aborted:
 			d.Exit, d.AbortReason = hbasemodel.ExitAborted, reason
@@ -223,7 +224,7 @@ func (o *AbortOptions) explain(
 	return o.Record(ctx, explained)
 }
 
-var errElsewhere = errors.New("the master does not connect from the address of its name")
+var errAddressNotAllowed = errors.New("the master does not connect from the address of its name")
 
 func hasWebUI(m *hbasemodel.Master) bool {
 	return m != nil && !m.Go && m.Server.Host != "" && m.InfoPort > 0 && m.InfoPort <= math.MaxUint16
@@ -232,7 +233,7 @@ func hasWebUI(m *hbasemodel.Master) bool {
 // fetch asks a master that has a web UI for the reports of the wanted servers.
 func (o *AbortOptions) fetch(
 	ctx context.Context, web *hbaseclient.WebClient, m *hbasemodel.Master, wanted map[string]bool,
-) (found reports, err error) {
+) (found abortReports, err error) {
 	ctx, cancel := context.WithTimeout(ctx, hbaseclient.WebTimeout)
 	defer cancel()
 	resolved, err := o.Resolve(ctx, "ip", m.Server.Host)
@@ -243,7 +244,7 @@ func (o *AbortOptions) fetch(
 	if guess.IsValid() {
 		allowed = slices.Insert(allowed, 0, guess)
 	}
-	err = errElsewhere
+	err = errAddressNotAllowed
 	for _, ip := range allowed {
 		at := hbaseclient.WebPort{
 			Host: m.Server.Host, Address: netip.AddrPortFrom(ip, uint16(m.InfoPort)), Guessed: ip == guess,
@@ -263,9 +264,9 @@ func (o *AbortOptions) fetch(
 const (
 	// maxDumpBytes bounds what is read of a page. The page is not held in memory.
 	maxDumpBytes = 32 << 20
-	// maxLineBytes is how much of a line is looked at.
+	// maxLineBytes is the length at which a line is truncated.
 	maxLineBytes = 4096
-	// maxListBytes is the length from which the list may have lost reports. By default, the master keeps 1 MiB of them.
+	// maxListBytes is the size above which the list may have lost reports. By default, the master keeps 1 MiB of them.
 	maxListBytes = 768 << 10
 	// maxTextRunes bounds the reason, and the cause.
 	maxTextRunes = 200
@@ -273,34 +274,34 @@ const (
 
 var errNoList = errors.New("the page has no list of aborts")
 
-// reports is the master's list of aborts.
-type reports struct {
-	// reasons are by the server's full name.
+// abortReports is the master's list of aborts.
+type abortReports struct {
+	// reasons has the reason for each abort, by the server's full name.
 	reasons map[string]string
-	// complete means that a server without a reason has not reported to this master.
+	// complete means that the list is whole, so a server that is not in reasons has not reported to this master.
 	complete bool
 }
 
-// heading matches the first line of a report.
-var heading = regexp.MustCompile(`^\S+ (?:Region server )?(\S+) reported a fatal error:$`)
+// reportHeading matches the first line of a report.
+var reportHeading = regexp.MustCompile(`^\S+ (?:Region server )?(\S+) reported a fatal error:$`)
 
 // readDump reads the page up to the end of the list, and returns the reports of the wanted servers. If a server has
 // reported more than once, the first report counts: the others are its consequences.
-func readDump(page io.Reader, wanted map[string]bool) (reports, error) {
-	in := lines{r: bufio.NewReaderSize(io.LimitReader(page, maxDumpBytes), maxLineBytes)}
+func readDump(page io.Reader, wanted map[string]bool) (abortReports, error) {
+	in := lineReader{r: bufio.NewReaderSize(io.LimitReader(page, maxDumpBytes), maxLineBytes)}
 	for in.section() != "Recent regionserver aborts:" {
 		if !in.next() {
-			return reports{}, errors.Join(errNoList, in.err)
+			return abortReports{}, errors.Join(errNoList, in.err)
 		}
 	}
-	found, start := reports{reasons: map[string]string{}}, in.read
+	found, start := abortReports{reasons: map[string]string{}}, in.read
 	var server, reason string // of the report that is being read, if it is wanted
 	for in.next() {
 		if in.section() == "Logs" {
 			found.complete = in.read-start < maxListBytes
 			break
 		}
-		if m := heading.FindStringSubmatch(in.previous); m != nil {
+		if m := reportHeading.FindStringSubmatch(in.previous); m != nil {
 			server = ""
 			if _, seen := found.reasons[m[1]]; wanted[m[1]] && !seen {
 				server, reason = m[1], reasonOf(in.line)
@@ -308,10 +309,10 @@ func readDump(page io.Reader, wanted map[string]bool) (reports, error) {
 			}
 			continue
 		}
-		// The innermost cause comes last. The outer ones say little, such as "cannot get log writer".
+		// The innermost cause comes last. The outer ones are vague, such as "cannot get log writer".
 		cause, nested := strings.CutPrefix(in.line, "Caused by: ")
 		if server != "" && (nested || in.previous == "Cause:") {
-			if cause = tidy(cause); !strings.Contains(reason, cause) {
+			if cause = sanitize(cause); !strings.Contains(reason, cause) {
 				found.reasons[server] = strings.TrimPrefix(reason+"; "+cause, "; ")
 			}
 		}
@@ -319,15 +320,15 @@ func readDump(page io.Reader, wanted map[string]bool) (reports, error) {
 	return found, nil
 }
 
-// lines reads a text line by line, and cuts long lines short.
-type lines struct {
+// lineReader reads a text line by line, and cuts long lines short.
+type lineReader struct {
 	r              *bufio.Reader
 	previous, line string
 	read           int // bytes
 	err            error
 }
 
-func (l *lines) next() bool {
+func (l *lineReader) next() bool {
 	l.previous, l.line = l.line, ""
 	for more := true; more && l.err == nil; {
 		var part []byte
@@ -338,7 +339,7 @@ func (l *lines) next() bool {
 }
 
 // section returns the title that the current line underlines, or "".
-func (l *lines) section() string {
+func (l *lineReader) section() string {
 	if strings.HasPrefix(l.line, "=====") {
 		return l.previous
 	}
@@ -346,18 +347,20 @@ func (l *lines) section() string {
 }
 
 var (
-	banner      = regexp.MustCompile(`^[* ]*ABORTING region server \S+:|\*+$`)
+	abortBanner = regexp.MustCompile(`^[* ]*ABORTING region server \S+:|\*+$`)
 	javaPackage = regexp.MustCompile(`\b(?:[a-z][a-z0-9]*\.){2,}([A-Z][\w$]*(?:Exception|Error))\b`)
-	// wrapper matches the exceptions that say nothing themselves.
-	wrapper = regexp.MustCompile(`^(?:(?:IOException|ExecutionException|RemoteException(?:\(IOException\))?): )+`)
+	// wrapperExceptions matches the names of exceptions that only wrap another one.
+	wrapperExceptions = regexp.MustCompile(
+		`^(?:(?:IOException|ExecutionException|RemoteException(?:\(IOException\))?): )+`)
 	// walPath matches the path of a WAL, which spells out the server's name twice.
 	walPath = regexp.MustCompile(`(/WALs/)\S+`)
 )
 
-func reasonOf(line string) string { return tidy(banner.ReplaceAllString(line, "")) }
+func reasonOf(line string) string { return sanitize(abortBanner.ReplaceAllString(line, "")) }
 
-// tidy makes a line from HBase short and printable. It replaces backticks, which mark commands in hquorum's own advice.
-func tidy(text string) string {
+// sanitize makes a line from HBase short and printable. It replaces backticks, which mark commands in hquorum's own
+// advice.
+func sanitize(text string) string {
 	text = strings.Map(func(r rune) rune {
 		switch {
 		case r == '`':
@@ -368,7 +371,7 @@ func tidy(text string) string {
 		return r
 	}, text)
 	text = javaPackage.ReplaceAllString(strings.Join(strings.Fields(text), " "), "$1")
-	text = walPath.ReplaceAllString(wrapper.ReplaceAllString(text, ""), "${1}…")
+	text = walPath.ReplaceAllString(wrapperExceptions.ReplaceAllString(text, ""), "${1}…")
 	if letters := []rune(text); len(letters) > maxTextRunes {
 		return string(letters[:maxTextRunes]) + "…"
 	}

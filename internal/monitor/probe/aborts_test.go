@@ -292,7 +292,7 @@ const fuzzed = "rs1,16020,2"
 
 var shortPage = "Recent regionserver aborts:" + rule + abortReport(fuzzed, "why", "a\nCaused by: b") + "Logs" + rule
 
-func wantPrintable(t *testing.T, found reports) {
+func wantPrintable(t *testing.T, found abortReports) {
 	t.Helper()
 	odd := func(r rune) bool { return r == '`' || !unicode.IsPrint(r) }
 	for server, reason := range found.reasons {

@@ -16,22 +16,25 @@ import (
 	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
-var errLeft = errors.New("the server has left")
+// This file has the RPC clients of a cluster, and the budget that limits how often a master is asked for large replies.
 
-// caller calls the servers of one cluster. Clusters share neither connections nor routes, because one that a client has
-// made up can name the servers of another.
+var errServerLeft = errors.New("the server has left")
+
+// caller calls the servers of one cluster, and is safe for concurrent use. Clusters share neither connections nor
+// routes, because any client can create a fake cluster that names the servers of a real one.
 type caller struct {
 	rpc *hbaserpc.Client
-	// patient reads the users' regions. It has its own connections, because a call that times out can close one.
-	patient    *hbaserpc.Client
-	web        *hbaseclient.WebClient
-	webTimeout time.Duration
-	mayCount   bool     // Options.Counters
-	routes     sync.Map // by host:port
-	budget     budget
+	// slowRPC reads users' regions, with a long timeout. It has its own connections, because a call that times out can
+	// close one.
+	slowRPC         *hbaserpc.Client
+	web             *hbaseclient.WebClient
+	webTimeout      time.Duration
+	mayReadCounters bool     // Options.Counters
+	routes          sync.Map // by host:port
+	budget          replyBudget
 }
 
-// route is where a server has accepted a connection.
+// route is the address at which a server has accepted a connection.
 type route struct {
 	address string // ip:port
 	guessed bool   // the server's name does not resolve to it
@@ -40,26 +43,26 @@ type route struct {
 // newCaller returns a caller for the cluster under parent. It must be closed.
 func (p *Prober) newCaller(parent string) *caller {
 	c, o := &caller{}, hbaseclient.Trust{Model: p.o.Model, Named: p.o.Named}.Options(p.o.RPC, parent)
-	c.web, c.webTimeout, c.mayCount = hbaseclient.NewWebClient(o), p.deadline/3, p.o.Counters
+	c.web, c.webTimeout, c.mayReadCounters = hbaseclient.NewWebClient(o), p.deadline/3, p.o.Counters
 	o.ConnectTimeout, o.CallTimeout = p.deadline, p.deadline
 	o.Indirect = func(name string) bool { return c.routeTo(name).guessed }
-	// It connects to the address that reach has found, whatever the name resolves to by now.
+	// Dial the address that resolveAndConnect has found, even if the name resolves to another one by now.
 	o.Dial = func(ctx context.Context, network, name string) (net.Conn, error) {
 		address := c.routeTo(name).address
 		if address == "" {
-			return nil, errLeft
+			return nil, errServerLeft
 		}
 		return p.o.RPC.Dial(ctx, network, address)
 	}
 	c.rpc = hbaserpc.NewClient(o)
 	o.CallTimeout = readTimeout
-	c.patient = hbaserpc.NewClient(o)
+	c.slowRPC = hbaserpc.NewClient(o)
 	return c
 }
 
 func (c *caller) close() {
 	c.rpc.Close()
-	c.patient.Close()
+	c.slowRPC.Close()
 }
 
 // routeTo returns the route to a host:port, the zero value if there is none.
@@ -70,7 +73,7 @@ func (c *caller) routeTo(name string) route {
 }
 
 func (c *caller) callMaster(ctx context.Context, at payload.ServerName, method string, in, out hbaserpc.Message) error {
-	reply := &measured{Message: out}
+	reply := &sizedReply{Message: out}
 	_, err := c.rpc.Call(ctx, at.Address(), hbaserpc.MasterService, method, in, nil, reply)
 	c.budget.charge(method, in, reply.bytes, err)
 	return err
@@ -81,17 +84,17 @@ func (c *caller) callServer(ctx context.Context, at payload.ServerName, method s
 	return err
 }
 
-// generated makes a message of package pb an hbaserpc.Message.
-type generated struct{ proto.Message }
+// protoMessage adapts a generated message of package pb to hbaserpc.Message.
+type protoMessage struct{ proto.Message }
 
 // Append implements hbaserpc.Message.
-func (m generated) Append(dst []byte) []byte {
+func (m protoMessage) Append(dst []byte) []byte {
 	dst, _ = proto.MarshalOptions{AllowPartial: true}.MarshalAppend(dst, m.Message) // only required fields can fail
 	return dst
 }
 
 // Decode implements hbaserpc.Message.
-func (m generated) Decode(b []byte) error {
+func (m protoMessage) Decode(b []byte) error {
 	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(b, m.Message)
 }
 
@@ -106,30 +109,31 @@ func tableName(p *pb.TableName) string {
 }
 
 const (
-	// bytesPerSecond bounds, on average, the replies that one question costs a master. It cannot be asked for less.
+	// bytesPerSecond bounds the average size of a master's replies to one kind of request. A reply cannot be made
+	// smaller, so a large one is requested less often.
 	bytesPerSecond = 256 << 10
-	// largeReplyBytes is the size from which the usual intervals would exceed that.
+	// largeReplyBytes is the smallest reply that would exceed bytesPerSecond at the usual intervals.
 	largeReplyBytes = bytesPerSecond * int(recheckDelay/time.Second)
-	// maxReplyBytes is the size from which hbaserpc refuses a reply.
+	// maxReplyBytes is the size limit of a reply in hbaserpc.
 	maxReplyBytes = 64 << 20
 )
 
-// question identifies the calls that get replies of about the same size.
-type question struct{ method, request string }
+// requestKey identifies the calls that get replies of about the same size.
+type requestKey struct{ method, request string }
 
-// budget spaces out the questions that have large replies. It is safe for concurrent use.
-type budget struct {
-	next sync.Map // by question: the time from which it may be asked again
+// replyBudget spaces out the requests that have large replies. It is safe for concurrent use.
+type replyBudget struct {
+	next sync.Map // by requestKey: the earliest time of the next request
 }
 
-// allows reports whether the last reply to a question is long enough ago.
-func (b *budget) allows(method string, in hbaserpc.Message) bool {
-	next, large := b.next.Load(question{method, string(in.Append(nil))})
+// allows reports whether enough time has passed since the last large reply to this request.
+func (b *replyBudget) allows(method string, in hbaserpc.Message) bool {
+	next, large := b.next.Load(requestKey{method, string(in.Append(nil))})
 	return !large || !time.Now().Before(next.(time.Time))
 }
 
 // charge records the outcome of a call.
-func (b *budget) charge(method string, in hbaserpc.Message, bytes int, err error) {
+func (b *replyBudget) charge(method string, in hbaserpc.Message, bytes int, err error) {
 	if errors.Is(err, hbaserpc.ErrTooLarge) {
 		bytes = 2 * maxReplyBytes // a guess
 	}
@@ -138,19 +142,19 @@ func (b *budget) charge(method string, in hbaserpc.Message, bytes int, err error
 	}
 }
 
-// postpone disallows a question for some time.
-func (b *budget) postpone(method string, in hbaserpc.Message, rest time.Duration) {
-	b.next.Store(question{method, string(in.Append(nil))}, time.Now().Add(rest))
+// postpone disallows a request for the duration rest.
+func (b *replyBudget) postpone(method string, in hbaserpc.Message, rest time.Duration) {
+	b.next.Store(requestKey{method, string(in.Append(nil))}, time.Now().Add(rest))
 }
 
-// measured is a reply that notes its size.
-type measured struct {
+// sizedReply is a reply that records its encoded size.
+type sizedReply struct {
 	hbaserpc.Message
 	bytes int
 }
 
 // Decode implements hbaserpc.Message.
-func (m *measured) Decode(b []byte) error {
+func (m *sizedReply) Decode(b []byte) error {
 	m.bytes = len(b)
 	return m.Message.Decode(b)
 }

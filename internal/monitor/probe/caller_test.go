@@ -51,25 +51,25 @@ func TestSlowProceduresAreLeftAlone(t *testing.T) {
 
 // FuzzMasterReplies reads the replies that package hbaserpc does not decode.
 func FuzzMasterReplies(f *testing.F) {
-	f.Add(generated{&pb.GetProceduresResponse{Procedure: recovery()}}.Append(nil))
+	f.Add(protoMessage{&pb.GetProceduresResponse{Procedure: recovery()}}.Append(nil))
 	f.Fuzz(func(t *testing.T, reply []byte) {
 		var listed pb.GetProceduresResponse
-		if (generated{&listed}).Decode(reply) == nil {
-			for _, p := range unfinished(&listed) {
+		if (protoMessage{&listed}).Decode(reply) == nil {
+			for _, p := range unfinishedProcedures(&listed) {
 				if p.State == "" || p.Since.After(time.Now()) {
 					t.Errorf("got %s since %v; want a state, and a time in the past", p, p.Since)
 				}
 			}
 		}
-		if n := page(reply).number("exceptions"); n < 0 {
+		if n := jmxPage(reply).number("exceptions"); n < 0 {
 			t.Errorf("got the counter %d; want at least 0", n)
 		}
 		var work pb.ClusterWork
-		if (generated{&work}).Decode(reply) == nil {
-			var p progress
+		if (protoMessage{&work}).Decode(reply) == nil {
+			var p writeProgress
 			for _, report := range work.GetClusterStatus().GetLiveServers() {
-				p.count(report.ServerLoad, true)
-				p.weigh(listedCalls(report.ServerLoad), true)
+				p.updateCounts(report.ServerLoad, true)
+				p.evaluate(listedCalls(report.ServerLoad), true)
 			}
 		}
 	})

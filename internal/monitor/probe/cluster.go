@@ -11,37 +11,41 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// cluster is a Prober's state for one HBase cluster.
+// cluster is a Prober's state for one HBase cluster. Only the Prober's goroutine writes its fields. The goroutines of
+// visits and readings use only caller, and copies of the rest.
 type cluster struct {
 	*caller // set while Run or Once runs
 	parent  string
 	targets map[payload.ServerName]*target
 	active  *target // nil if no master is active
-	// masterTried means that a visit to an active master has ended. refusal is set if that master refused the login.
-	masterTried bool
-	refusal     *failure
+	// masterTried means that a visit to an active master has ended. loginRefusal is set if that master refused the
+	// login.
+	masterTried  bool
+	loginRefusal *failure
 
 	master *hbasemodel.MasterProbe
-	// known holds the servers that the master counts as live or dead. It is nil unless it has listed live ones.
-	known  map[payload.ServerName]bool
-	census census
-	writes writes
-	// coprocessors are from the last reading of the writes.
+	// masterKnows has the servers that the master lists as live or dead. It is nil unless the master has listed live
+	// ones.
+	masterKnows map[payload.ServerName]bool
+	regionCheck regionCheck
+	writes      writeCheck
+	// coprocessors comes from the last reading of the write check.
 	coprocessors coprocessors
-	// overdue is the address of a server that is slow to answer the reads of an inspection.
-	overdue string
-	spared  spared
-	// failedOn has the regions whose reads have failed, each with its server at that time.
+	// overdueServer is the address of a server that is slow to answer the reads of an inspection, or "".
+	overdueServer string
+	skippedTables skippedTables
+	// failedOn has the regions whose reads have failed, each with the server that hosted it then.
 	failedOn map[regionKey]payload.ServerName
 	// changed means that probes is out of date.
 	changed bool
 
-	// These values are immutable: an update replaces the pointer.
-	probes                    *hbasemodel.Probes
-	inventory, shownInventory *hbasemodel.Inventory
+	// probes and inventory are the latest results, and publishedInventory is the last inventory given to the Model. The
+	// values are immutable, so publish detects a change by comparing the pointers.
+	probes                        *hbasemodel.Probes
+	inventory, publishedInventory *hbasemodel.Inventory
 }
 
-// target is a live server.
+// target is a live master or region server. Only the Prober's goroutine writes its fields.
 type target struct {
 	name    payload.ServerName
 	backup  bool
@@ -51,40 +55,44 @@ type target struct {
 	epoch  int64
 	origin netip.Addr // the last known source of its connection to the quorum
 
-	busy     bool      // a visit is under way
-	visited  time.Time // when the last visit began
-	answered bool      // it has answered at least one call
-	running  bool      // at the last visit, it was neither starting nor stopping
-	failure  *hbasemodel.ProbeFailure
-	// refusal is why the server refused the last login, and refused is when.
-	refusal *failure
-	refused time.Time
-	// denied holds the methods that the master does not allow hquorum to call. Only the goroutine of a visit uses it.
-	denied map[string]bool
-	// delays follows the slow answers. delayFaults is immutable.
-	delays      trend
-	timed       survey
-	delayFaults []hbasemodel.ServerFault
+	visiting    bool      // a visit is in flight
+	lastVisitAt time.Time // when the last visit began
+	hasAnswered bool      // it has answered at least one call
+	running     bool      // at the last visit, it was neither starting nor stopping
+	failure     *hbasemodel.ProbeFailure
+	// loginRefusal is why the server refused the last login, and loginRefusedAt is when.
+	loginRefusal   *failure
+	loginRefusedAt time.Time
+	// deniedMethods has the methods that the master does not allow hquorum to call. Only the goroutine of a visit uses
+	// the map, and a server has at most one visit in flight.
+	deniedMethods map[string]bool
+	// delays tracks slow responses, and pingSchedule the extra pings that they cause. delayFaults is immutable.
+	delays       trend
+	pingSchedule schedule
+	delayFaults  []hbasemodel.ServerFault
 
-	// The rest is for region servers. counters are from the last full visit, and suspected is what they have shown.
-	fullyVisited time.Time
-	web          *webPort
-	counters     counters
-	suspected    bool
-	inspected    survey
-	inspection   inspection
-	// These are immutable.
+	// The remaining fields are for region servers, and web is nil for a master. counters are from the last full visit,
+	// and countersSuspicious means that they showed failed or slow calls.
+	lastFullVisitAt    time.Time
+	web                *webPort
+	counters           counters
+	countersSuspicious bool
+	inspectionSchedule schedule
+	inspection         inspection
+	// The elements of these slices never change: an update replaces the slice.
 	visitFaults, inspectionFaults []hbasemodel.ServerFault
 }
 
-// answers reports whether the last visit to the server has succeeded.
-func (t *target) answers() bool { return t.answered && t.failure == nil }
+// isResponsive reports whether the last visit to the server has succeeded.
+func (t *target) isResponsive() bool { return t.hasAnswered && t.failure == nil }
 
-// silent reports whether the server has left the last visit unanswered.
-func (t *target) silent() bool { return t.failure != nil && t.failure.Kind == hbasemodel.FailureSilent }
+// isSilent reports whether, at the last visit, the server accepted a connection but did not answer.
+func (t *target) isSilent() bool {
+	return t.failure != nil && t.failure.Kind == hbasemodel.FailureSilent
+}
 
-// those returns the set of servers that have a property.
-func (c *cluster) those(has func(*target) bool) map[payload.ServerName]bool {
+// serversWhere returns, for each server, whether has is true for it.
+func (c *cluster) serversWhere(has func(*target) bool) map[payload.ServerName]bool {
 	all := make(map[payload.ServerName]bool, len(c.targets))
 	for name, t := range c.targets {
 		all[name] = has(t)
@@ -92,9 +100,9 @@ func (c *cluster) those(has func(*target) bool) map[payload.ServerName]bool {
 	return all
 }
 
-// masterAnswers reports whether c.master is the answer of the active master, and that master still answers.
+// masterAnswers reports whether c.master comes from the master that is active now, and that master is still responsive.
 func (c *cluster) masterAnswers() bool {
-	return c.active != nil && c.active.answers() && c.master != nil && c.master.Epoch == c.active.epoch
+	return c.active != nil && c.active.isResponsive() && c.master != nil && c.master.Epoch == c.active.epoch
 }
 
 // findServers updates a cluster's targets from the Model. It ignores znodes without a session, which no process owns.
@@ -114,8 +122,8 @@ func (p *Prober) findServers(c *cluster) {
 		}
 		t := c.targets[name]
 		if live[name] = true; t == nil {
-			t = &target{name: name, denied: map[string]bool{}, failure: c.inherited(name)}
-			t.inherit(c.probes)
+			t = &target{name: name, deniedMethods: map[string]bool{}, failure: c.inheritedFailure(name)}
+			t.inheritFaults(c.probes)
 			c.targets[name] = t
 		}
 		t.session, t.since, t.epoch, t.backup = o.Session, o.Ctime, o.Czxid, backup
@@ -125,7 +133,7 @@ func (p *Prober) findServers(c *cluster) {
 		c.active = add(masters.Active.Server, masters.Active.Origin, false)
 	}
 	if found, err := p.o.Model.Cluster(c.parent); err == nil && masters.Active != nil {
-		c.coprocessors.none = masters.Active.Go && !found.Java
+		c.coprocessors.goServers = masters.Active.Go && !found.Java
 	}
 	for _, b := range masters.Backups {
 		add(b.Server, b.Origin, true)
@@ -143,8 +151,8 @@ func (p *Prober) findServers(c *cluster) {
 	}
 }
 
-// inherited returns the failure that another member found for a server before this member took over, or nil.
-func (c *cluster) inherited(name payload.ServerName) *hbasemodel.ProbeFailure {
+// inheritedFailure returns the failure that another member found for a server before this member took over, or nil.
+func (c *cluster) inheritedFailure(name payload.ServerName) *hbasemodel.ProbeFailure {
 	if c.probes == nil {
 		return nil
 	}
@@ -162,7 +170,7 @@ func compareNames(a, b payload.ServerName) int {
 
 func (p *Prober) forget(c *cluster, t *target) {
 	delete(c.targets, t.name)
-	c.changed, c.census.doubtful = true, true
+	c.changed, c.regionCheck.needsRecheck = true, true
 	for name := range c.targets {
 		if name.SameAddress(t.name) { // a later process at that address uses the connection
 			return
@@ -170,7 +178,7 @@ func (p *Prober) forget(c *cluster, t *target) {
 	}
 	c.routes.Delete(t.name.Address())
 	c.rpc.Forget(t.name.Address())
-	c.patient.Forget(t.name.Address())
+	c.slowRPC.Forget(t.name.Address())
 }
 
 func (p *Prober) forgetServers(c *cluster) {
@@ -180,13 +188,13 @@ func (p *Prober) forgetServers(c *cluster) {
 	c.active = nil
 }
 
-// barred returns why hquorum must not log in to a server now, or nil if it may.
-func (c *cluster) barred(t *target) *failure {
-	if t.refusal != nil && time.Since(t.refused) < t.refusal.pause {
-		return skipped(t.refusal.detail)
+// loginBackoff returns why hquorum must not log in to a server now, or nil if it may.
+func (c *cluster) loginBackoff(t *target) *failure {
+	if t.loginRefusal != nil && time.Since(t.loginRefusedAt) < t.loginRefusal.pause {
+		return skipped(t.loginRefusal.detail)
 	}
-	if t != c.active && c.refusal != nil {
-		return skipped(c.refusal.detail)
+	if t != c.active && c.loginRefusal != nil {
+		return skipped(c.loginRefusal.detail)
 	}
 	return nil
 }
@@ -206,31 +214,32 @@ func (c *cluster) setFailure(t *target, f *failure, at time.Time) {
 // answeredSince returns the time of the oldest among the servers' last visits, or zero if one of those has failed.
 func (c *cluster) answeredSince() (since time.Time) {
 	for _, t := range c.targets {
-		if !t.answers() || !t.running {
+		if !t.isResponsive() || !t.running {
 			return time.Time{}
 		}
-		if since.IsZero() || t.visited.Before(since) {
-			since = t.visited
+		if since.IsZero() || t.lastVisitAt.Before(since) {
+			since = t.lastVisitAt
 		}
 	}
 	return since
 }
 
-// compile brings c.probes up to date.
-func (c *cluster) compile() {
+// buildResults brings c.probes up to date.
+func (c *cluster) buildResults() {
 	if !c.changed {
 		return
 	}
 	p := &hbasemodel.Probes{
-		Master: c.master, Census: c.census.result, Strays: c.census.strays, Unread: c.census.unread,
-		Hung: c.writes.hung, HungUnknown: c.writes.unknown, Answered: c.answeredSince(),
+		Master: c.master, Census: c.regionCheck.result, Strays: c.regionCheck.strays,
+		Unread: c.regionCheck.unreadReason, Hung: c.writes.hung, HungUnknown: c.writes.unknownReason,
+		Answered: c.answeredSince(),
 	}
 	if c.masterAnswers() {
 		p.Requests = c.writes.requests
 	}
-	if c.overdue != "" && p.Census != nil {
+	if c.overdueServer != "" && p.Census != nil {
 		p.Census = new(*p.Census)
-		p.Census.Unconfirmed = cmp.Or(p.Census.Unconfirmed, c.overdue+" is slow to answer hquorum's reads")
+		p.Census.Unconfirmed = cmp.Or(p.Census.Unconfirmed, c.overdueServer+" is slow to answer hquorum's reads")
 	}
 	for _, t := range c.targets {
 		if t.failure != nil {

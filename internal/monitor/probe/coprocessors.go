@@ -32,106 +32,111 @@ import (
 // A report is out of date for a region that has opened since, which is how `alter` loads a coprocessor. The master
 // writes a region's row in hbase:meta before it closes the region, so a reader checks that row before each read.
 
-// unloadTime is how long a table is still left alone after its coprocessor was removed, while its regions reopen.
+// unloadTime is how long a table is still not read after its coprocessor was removed, while its regions reopen.
 const unloadTime = time.Hour
 
-// coprocessors says where a cluster has foreign coprocessors. It is immutable. Its zero value allows no read.
+// coprocessors records where a cluster has foreign coprocessors. It is immutable. Its zero value allows no read.
 type coprocessors struct {
-	// none means that the servers are Go programs, which can have no coprocessors, and need not report any.
-	none bool
-	// reported has the time at which each server's report began, in milliseconds. metaOn has reported hbase:meta.
-	reported map[payload.ServerName]int64
-	metaOn   payload.ServerName
-	// names are all coprocessors in the reports, sorted. described means that the descriptors were read for them.
-	names     []string
-	described bool
+	// goServers means that the servers are Go programs, which can have no coprocessors, and need not report any.
+	goServers bool
+	// reportedAt has the time at which each server's report began, in milliseconds. metaServer is the server whose
+	// report lists hbase:meta.
+	reportedAt map[payload.ServerName]int64
+	metaServer payload.ServerName
+	// names has all coprocessors in the reports, sorted. descriptorsRead means that the table descriptors have been
+	// read since that list last changed.
+	names           []string
+	descriptorsRead bool
 
 	// ofTables has a foreign coprocessor of each table that has one, or may have one.
-	ofTables map[string]tableCoprocessor
+	ofTables map[string]tableCoprocessorSighting
 	// ofServers are the foreign coprocessors that may be on any region, sorted. configured are those among them that
-	// have been in no table's descriptor. They stay on the servers, even if tables declare them too.
+	// were first seen in no table's descriptor. They still count as server-wide if a table declares them later.
 	ofServers, configured []string
-	// settings are those of the servers whose foreign coprocessors are all in descriptors.
-	settings map[payload.ServerName]settings
+	// configs has the configuration of each server whose foreign coprocessors are all declared by tables.
+	configs map[payload.ServerName]serverConfig
 }
 
-type tableCoprocessor struct {
+type tableCoprocessorSighting struct {
 	name string
 	seen time.Time
 }
 
-// on returns a foreign coprocessor that a read of a table may pass, or "". Each read begins in hbase:meta.
-func (c coprocessors) on(table string) string {
+// foreignOn returns a foreign coprocessor that a read of a table might run, or "". Those of hbase:meta count too,
+// because each read begins there.
+func (c coprocessors) foreignOn(table string) string {
 	if len(c.ofServers) > 0 {
 		return c.ofServers[0]
 	}
 	return cmp.Or(c.ofTables[table].name, c.ofTables[metaKey.table].name)
 }
 
-// cover reports whether the reports show hbase:meta as it has last opened. meta may be nil.
-func (c coprocessors) cover(meta *hbasemodel.MetaLocation) bool {
-	return c.none || meta != nil && meta.Server == c.metaOn && meta.Origin.Mtime.UnixMilli() < c.reported[c.metaOn]
+// coversMeta reports whether the server of hbase:meta has reported since that region last opened. meta may be nil.
+func (c coprocessors) coversMeta(meta *hbasemodel.MetaLocation) bool {
+	return c.goServers ||
+		meta != nil && meta.Server == c.metaServer && meta.Origin.Mtime.UnixMilli() < c.reportedAt[c.metaServer]
 }
 
 // allowMeta reports whether hbase:meta may be read. meta may be nil.
 func (c coprocessors) allowMeta(meta *hbasemodel.MetaLocation) bool {
-	return c.cover(meta) && c.on(metaKey.table) == ""
+	return c.coversMeta(meta) && c.foreignOn(metaKey.table) == ""
 }
 
-// update returns what new reports show. It calls describe and ask only if they leave a doubt.
+// update returns the state after new reports. It calls describe and ask only if the reports alone are not conclusive.
 func (c coprocessors) update(
-	reports []*pb.ClusterWork_Server, describe func() descriptors, ask func([]payload.ServerName) []settings,
+	reports []*pb.ClusterWork_Server, describe func() tableCoprocessors, ask func([]payload.ServerName) []serverConfig,
 ) coprocessors {
-	next := coprocessors{none: c.none, reported: make(map[payload.ServerName]int64, len(reports))}
+	next := coprocessors{goServers: c.goServers, reportedAt: make(map[payload.ServerName]int64, len(reports))}
 	names, isMeta := map[string]bool{}, func(r *pb.ClusterWork_Region) bool {
 		return bytes.Equal(r.GetRegionSpecifier().GetValue(), hbaserpc.MetaRegion.Name)
 	}
 	for _, report := range reports {
 		server, load := serverName(report.Server), report.ServerLoad
-		next.reported[server] = int64(load.GetReportStartTime())
-		if slices.ContainsFunc(load.GetRegionLoads(), isMeta) && next.reported[server] >= next.reported[next.metaOn] {
-			next.metaOn = server // a server that hangs keeps its last report
+		next.reportedAt[server] = int64(load.GetReportStartTime())
+		if slices.ContainsFunc(load.GetRegionLoads(), isMeta) &&
+			next.reportedAt[server] >= next.reportedAt[next.metaServer] {
+			next.metaServer = server // a server that hangs keeps its last report
 		}
 		for _, loaded := range load.GetCoprocessors() {
 			names[loaded.GetName()] = true
 		}
 	}
 	next.names = slices.Sorted(maps.Keys(names))
-	next.described = c.described && slices.Equal(c.names, next.names)
-	if next.described && len(c.ofTables)+len(c.ofServers) == 0 {
+	next.descriptorsRead = c.descriptorsRead && slices.Equal(c.names, next.names)
+	if next.descriptorsRead && len(c.ofTables)+len(c.ofServers) == 0 {
 		return next
 	}
 	tables := describe()
-	if tables == nil && next.described { // older reports are safe, and show more than new ones without descriptors
+	if tables == nil && next.descriptorsRead { // keep the old state: it is safe, and more precise than bare reports
 		return c
 	}
-	if !next.described { // update_config may have loaded the new names
-		c.settings = nil
+	if !next.descriptorsRead { // update_config may have loaded the new names
+		c.configs = nil
 	}
-	next.described = len(tables) > 0
+	next.descriptorsRead = len(tables) > 0
 	if next.attribute(reports, tables, c); len(next.ofServers) == 0 {
-		next.confirm(reports, ask, c.settings)
+		next.confirm(reports, ask, c.configs)
 	}
 	return next
 }
 
 // attribute divides the foreign coprocessors in the reports between the tables and the servers.
-func (c *coprocessors) attribute(reports []*pb.ClusterWork_Server, tables descriptors, before coprocessors) {
+func (c *coprocessors) attribute(reports []*pb.ClusterWork_Server, tables tableCoprocessors, before coprocessors) {
 	unloaded := func(name string) bool { return !slices.Contains(c.names, name) }
-	c.ofTables = map[string]tableCoprocessor{}
+	c.ofTables = map[string]tableCoprocessorSighting{}
 	maps.Copy(c.ofTables, before.ofTables)
-	maps.DeleteFunc(c.ofTables, func(_ string, was tableCoprocessor) bool {
+	maps.DeleteFunc(c.ofTables, func(_ string, was tableCoprocessorSighting) bool {
 		return unloaded(was.name) || time.Since(was.seen) > unloadTime
 	})
 	declared := map[string]bool{}
 	for table, names := range tables {
 		for _, name := range names {
-			c.ofTables[table], declared[name] = tableCoprocessor{name, time.Now()}, true
+			c.ofTables[table], declared[name] = tableCoprocessorSighting{name, time.Now()}, true
 		}
 	}
 	c.configured = slices.DeleteFunc(slices.Clone(before.configured), unloaded)
 	for _, report := range reports {
-		loaded := foreign(report.ServerLoad.GetCoprocessors())
+		loaded := foreignNames(report.ServerLoad.GetCoprocessors())
 		if len(loaded) == 0 {
 			continue
 		}
@@ -140,7 +145,7 @@ func (c *coprocessors) attribute(reports []*pb.ClusterWork_Server, tables descri
 			table := tableOf(region.GetRegionSpecifier().GetValue())
 			names, known := tables[table]
 			if !known {
-				c.ofTables[table], complete = tableCoprocessor{name: loaded[0]}, false
+				c.ofTables[table], complete = tableCoprocessorSighting{name: loaded[0]}, false
 			}
 			unexplained = slices.DeleteFunc(unexplained, func(name string) bool { return slices.Contains(names, name) })
 		}
@@ -154,31 +159,32 @@ func (c *coprocessors) attribute(reports []*pb.ClusterWork_Server, tables descri
 	c.ofServers = slices.Sorted(slices.Values(slices.Concat(c.ofServers, c.configured)))
 }
 
-// confirm makes sure that the servers' settings do not load the tables' coprocessors too. It drops the report of a
-// server that cannot be asked yet.
+// confirm checks that the servers' configurations do not load the tables' coprocessors as well. It drops the report of
+// a server whose configuration has not been read yet.
 func (c *coprocessors) confirm(
-	reports []*pb.ClusterWork_Server, ask func([]payload.ServerName) []settings, known map[payload.ServerName]settings,
+	reports []*pb.ClusterWork_Server, ask func([]payload.ServerName) []serverConfig,
+	known map[payload.ServerName]serverConfig,
 ) {
-	c.settings = map[payload.ServerName]settings{}
+	c.configs = map[payload.ServerName]serverConfig{}
 	var unknown []payload.ServerName
 	loaded := map[payload.ServerName]string{}
 	for _, report := range reports {
-		server, names := serverName(report.Server), foreign(report.ServerLoad.GetCoprocessors())
+		server, names := serverName(report.Server), foreignNames(report.ServerLoad.GetCoprocessors())
 		if len(names) == 0 {
 			continue
 		}
-		loaded[server], c.settings[server] = names[0], known[server]
-		if known[server] == settingsUnasked || known[server] == settingsUnreadable {
+		loaded[server], c.configs[server] = names[0], known[server]
+		if known[server] == configNotRead || known[server] == configUnreadable {
 			unknown = append(unknown, server)
 		}
 	}
 	for i, answer := range ask(unknown) {
-		c.settings[unknown[i]] = answer
+		c.configs[unknown[i]] = answer
 	}
-	for server, found := range c.settings {
-		if found == settingsUnasked {
-			delete(c.reported, server)
-		} else if found != settingsPlain {
+	for server, found := range c.configs {
+		if found == configNotRead {
+			delete(c.reportedAt, server)
+		} else if found != configNoForeign {
 			c.ofServers = append(c.ofServers, loaded[server])
 		}
 	}
@@ -193,19 +199,19 @@ func tableOf(region []byte) string {
 
 // recordCoprocessors stores what the latest reports show. meta may be nil.
 func (c *cluster) recordCoprocessors(now coprocessors, meta *hbasemodel.MetaLocation) {
-	c.writes.doubtful = c.writes.doubtful || meta != nil && serverstate.Serves(meta) && !now.cover(meta)
-	c.census.doubtful = c.census.doubtful || now.allowMeta(meta) != c.coprocessors.allowMeta(meta)
+	c.writes.needsRecheck = c.writes.needsRecheck || meta != nil && serverstate.Serves(meta) && !now.coversMeta(meta)
+	c.regionCheck.needsRecheck = c.regionCheck.needsRecheck || now.allowMeta(meta) != c.coprocessors.allowMeta(meta)
 	c.coprocessors = now
 }
 
 // leftAlone returns the tables that are not read, each with the reason.
 func (c *cluster) leftAlone() map[string]string {
 	all := map[string]string{}
-	for table, denial := range c.spared {
+	for table, denial := range c.skippedTables {
 		all[table] = "hquorum's own read got " + denial.err.Error()
 	}
-	for _, table := range c.census.tables {
-		if name := c.coprocessors.on(table); name != "" {
+	for _, table := range c.regionCheck.tables {
+		if name := c.coprocessors.foreignOn(table); name != "" {
 			all[table] = "a read might run the coprocessor " + name
 		}
 	}
@@ -215,8 +221,8 @@ func (c *cluster) leftAlone() map[string]string {
 // maxSettingsBytes bounds a server's page /conf.
 const maxSettingsBytes = 4 << 20
 
-// ownCoprocessors are the simple class names of the coprocessors that HBase ships, without its sample observers.
-var ownCoprocessors = []string{
+// builtInCoprocessors are the simple class names of the coprocessors that HBase ships, except its example observers.
+var builtInCoprocessors = []string{
 	"AccessController", "AggregateImplementation", "BackupMasterObserver", "BackupObserver", "ConstraintProcessor",
 	"CoprocessorWhitelistMasterObserver", "Export", "JMXListener", "MasterQuotasObserver", "MetaTableMetrics",
 	"MultiRowMutationEndpoint", "RSGroupAdminEndpoint", "RefreshHFilesEndpoint", "ReplicationObserver",
@@ -224,10 +230,10 @@ var ownCoprocessors = []string{
 	"VisibilityReplication", "WriteSinkCoprocessor",
 }
 
-// foreign returns the names in a report that are not those of HBase's own coprocessors.
-func foreign(reported []*pb.Coprocessor) (names []string) {
+// foreignNames returns the names in a report that are not those of HBase's own coprocessors.
+func foreignNames(reported []*pb.Coprocessor) (names []string) {
 	for _, c := range reported {
-		if !slices.Contains(ownCoprocessors, c.GetName()) {
+		if !slices.Contains(builtInCoprocessors, c.GetName()) {
 			names = append(names, c.GetName())
 		}
 	}
@@ -237,20 +243,22 @@ func foreign(reported []*pb.Coprocessor) (names []string) {
 // simpleName returns the name of a class as servers report it.
 func simpleName(class string) string { return class[strings.LastIndexAny(class, ".$")+1:] }
 
-// isOwn reports whether a full class name is that of one of HBase's own coprocessors.
-func isOwn(class string) bool {
-	return strings.HasPrefix(class, "org.apache.hadoop.hbase.") && slices.Contains(ownCoprocessors, simpleName(class))
+// isBuiltIn reports whether a full class name is that of one of HBase's own coprocessors.
+func isBuiltIn(class string) bool {
+	return strings.HasPrefix(class, "org.apache.hadoop.hbase.") &&
+		slices.Contains(builtInCoprocessors, simpleName(class))
 }
 
-// descriptors has the simple names of each table's foreign coprocessors. It lacks the tables that hquorum may not see.
-type descriptors map[string][]string
+// tableCoprocessors has the simple names of each table's foreign coprocessors. It lacks the tables that hquorum may not
+// see.
+type tableCoprocessors map[string][]string
 
 // describeTables asks a master for the tables' descriptors. It returns nil if it has to ask again later.
-func (c *caller) describeTables(ctx context.Context, m *hbasemodel.MasterProbe) descriptors {
+func (c *caller) describeTables(ctx context.Context, m *hbasemodel.MasterProbe) tableCoprocessors {
 	const method = "GetTableDescriptors"
 	in := &hbaserpc.GetTableDescriptorsRequest{TableFilter: hbaserpc.TableFilter{IncludeSystem: true}}
 	var out hbaserpc.GetTableDescriptorsResponse
-	all := descriptors{}
+	all := tableCoprocessors{}
 	if m.Coprocessor != "" {
 		return all
 	}
@@ -263,7 +271,7 @@ func (c *caller) describeTables(ctx context.Context, m *hbasemodel.MasterProbe) 
 	for _, schema := range out.Schemas {
 		var names []string
 		for _, attached := range catalog.Of(&schema).Coprocessors {
-			if !isOwn(attached.Class) {
+			if !isBuiltIn(attached.Class) {
 				names = append(names, simpleName(attached.Class))
 			}
 		}
@@ -272,32 +280,32 @@ func (c *caller) describeTables(ctx context.Context, m *hbasemodel.MasterProbe) 
 	return all
 }
 
-// settings is what a region server's configuration shows about foreign coprocessors on all its regions.
-type settings int
+// serverConfig is what a region server's configuration shows about foreign coprocessors that are loaded on all regions.
+type serverConfig int
 
 const (
-	settingsUnasked settings = iota
-	settingsUnreadable
-	settingsForeign
-	// settingsPlain is also assumed for a server without a web port, which has no way to show them.
-	settingsPlain
+	configNotRead serverConfig = iota
+	configUnreadable
+	configHasForeign
+	// configNoForeign is also assumed for a server without a web port, whose configuration cannot be read.
+	configNoForeign
 )
 
-// askSettings reads the settings of some servers, as far as they answer and there is time.
-func (p *Prober) askSettings(
-	ctx context.Context, c *caller, live map[payload.ServerName]*writer, servers []payload.ServerName,
-) []settings {
-	all := make([]settings, len(servers))
-	p.inTurns(ctx, len(servers), func(i int) {
+// readConfigs reads the configurations of some servers, skipping unresponsive ones and stopping when time runs out.
+func (p *Prober) readConfigs(
+	ctx context.Context, c *caller, live map[payload.ServerName]*serverWrites, servers []payload.ServerName,
+) []serverConfig {
+	all := make([]serverConfig, len(servers))
+	p.forEachServer(ctx, len(servers), func(i int) {
 		if s := live[servers[i]]; s != nil && s.web != nil {
-			all[i] = c.settings(ctx, s.web)
+			all[i] = c.readConfig(ctx, s.web)
 		}
 	})
 	return all
 }
 
-// settings reads a server's page /conf, and keeps nothing of it.
-func (c *caller) settings(ctx context.Context, port *webPort) settings {
+// readConfig reads a server's page /conf, and keeps only the conclusion.
+func (c *caller) readConfig(ctx context.Context, port *webPort) serverConfig {
 	var conf struct {
 		XMLName    xml.Name `xml:"configuration"`
 		Properties []struct {
@@ -306,18 +314,18 @@ func (c *caller) settings(ctx context.Context, port *webPort) settings {
 		} `xml:"property"`
 	}
 	decode := func(r io.Reader) error { return xml.NewDecoder(r).Decode(&conf) }
-	if err := c.get(ctx, port, "/conf", maxSettingsBytes, decode); err != nil && !errors.Is(err, errNoWebPort) {
-		return settingsUnreadable
+	if err := c.getPage(ctx, port, "/conf", maxSettingsBytes, decode); err != nil && !errors.Is(err, errNoWebPort) {
+		return configUnreadable
 	}
 	for _, p := range conf.Properties {
 		if p.Name != "hbase.coprocessor.region.classes" && p.Name != "hbase.coprocessor.user.region.classes" {
 			continue
 		}
 		for _, entry := range strings.Fields(strings.ReplaceAll(p.Value, ",", " ")) {
-			if class, _, _ := strings.Cut(entry, "|"); !isOwn(class) {
-				return settingsForeign
+			if class, _, _ := strings.Cut(entry, "|"); !isBuiltIn(class) {
+				return configHasForeign
 			}
 		}
 	}
-	return settingsPlain
+	return configNoForeign
 }

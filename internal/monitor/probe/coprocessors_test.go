@@ -25,7 +25,7 @@ const (
 )
 
 // withTwoTables runs a test on the tables orders and t1, whose regions are all on rs1. Clients write to orders, and a
-// counter raises a suspicion. No read may pass a foreign coprocessor.
+// counter raises a suspicion. No read may run a foreign coprocessor.
 func withTwoTables(t *testing.T, test func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestForeignCoprocessorsAreLeftAlone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withTwoTables(t, func(w *world) {
 				c.load(w)
-				w.lookOnce()
+				w.probeOnce()
 				w.expectLeftAlone(c.leftAlone...)
 				w.set(func() { w.load = nil })
 				w.run(0)
@@ -181,7 +181,7 @@ func TestNothingIsReadWithoutReports(t *testing.T) {
 }
 
 func TestReadsGoOnWithoutAMaster(t *testing.T) {
-	byDefault(t, "2.6.4", func(w *world) {
+	withDefaults(t, "2.6.4", func(w *world) {
 		time.Sleep(time.Minute)
 		w.quorum.Delete("/hbase/master")
 		w.set(func() { w.damaged, w.regions[2].State = fmt.Sprintf("%032x", 1), "CLOSED" })
@@ -280,7 +280,7 @@ func TestDeniedDescriptorsAreAskedForRarely(t *testing.T) {
 }
 
 func TestUnreadableMetaIsNoFailureOfTheSample(t *testing.T) {
-	byDefault(t, "2.6.4", func(w *world) {
+	withDefaults(t, "2.6.4", func(w *world) {
 		time.Sleep(time.Minute)
 		w.set(func() { w.answers["rs0 Get"], w.visits["rs1 Scan"] = errLostBlock, nil })
 		w.staysQuiet(0, 2*time.Minute)
@@ -317,7 +317,7 @@ type hooks struct {
 	reopened map[string]time.Time
 	// undescribed are the tables whose descriptors access control hides.
 	undescribed []string
-	// passed has each coprocessor that a read has passed.
+	// passed has each coprocessor that a read has run.
 	passed []string
 }
 
@@ -355,7 +355,7 @@ func (w *world) alter(table string, classes ...string) {
 	w.set(func() { w.hooks.open[table], w.hooks.reopened[table] = classes, time.Now() })
 }
 
-// pass notes the coprocessors that a read of a region passes.
+// pass records the coprocessors that a read of a region runs.
 func (w *world) pass(region *hbaserpc.RegionSpecifier) {
 	w.hooks.passed = slices.Concat(w.hooks.passed, w.hooks.everywhere, w.hooks.open[tableOf(region.Name)])
 	w.hooks.passed = slices.Compact(slices.Sorted(slices.Values(w.hooks.passed)))
@@ -365,7 +365,7 @@ func (w *world) pass(region *hbaserpc.RegionSpecifier) {
 type sentStatus struct{ *masterStatus }
 
 func (m sentStatus) Append(dst []byte) []byte {
-	return generated{&m.loaded}.Append(m.masterStatus.Append(dst))
+	return protoMessage{&m.loaded}.Append(m.masterStatus.Append(dst))
 }
 
 // tables returns the tables that have regions.

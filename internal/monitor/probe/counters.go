@@ -16,35 +16,38 @@ import (
 	"github.com/hquorum/hquorum/internal/hbaseclient"
 )
 
+// This file reads a region server's RPC counters from the page /jmx of its web UI.
+
 const (
-	beans     = "Hadoop:service=HBase,name=RegionServer,sub="
-	callsPage = "/jmx?qry=" + beans + "I*" // IPC and IO
+	beanPrefix = "Hadoop:service=HBase,name=RegionServer,sub="
+	callsPage  = "/jmx?qry=" + beanPrefix + "I*" // IPC and IO
 	// blockedPage counts the writes that a full memstore has rejected. callsPage misses those inside batches.
-	blockedPage = "/jmx?get=" + beans + "Server::blockedRequestCount"
-	// usualPageBytes and maxPageBytes are about callsPage.
+	blockedPage = "/jmx?get=" + beanPrefix + "Server::blockedRequestCount"
+	// usualPageBytes and maxPageBytes are the typical and the largest accepted size of callsPage.
 	usualPageBytes, maxPageBytes = 12 << 10, 256 << 10
 	// webLoginDelay is the pause after a web port has refused a login.
 	webLoginDelay = 10 * time.Minute
 )
 
 var (
-	errNotAllowed = errors.New("the counters are off")
-	errNoWebPort  = errors.New("the web port is turned off")
-	errHiddenPort = errors.New("an ACL hides the number of the web port")
-	errNoCounters = errors.New("the web port shows no counters")
+	errCountersOff = errors.New("the counters are off")
+	errNoWebPort   = errors.New("the web port is turned off")
+	errHiddenPort  = errors.New("an ACL hides the number of the web port")
+	errNoCounters  = errors.New("the web port shows no counters")
 )
 
-// harmless are the counters of exceptions that say nothing about the health of a region.
-var harmless = []string{
+// harmlessExceptions are the counters of exceptions that are unrelated to the health of a region.
+var harmlessExceptions = []string{
 	"exceptions.NotServingRegionException", "exceptions.RegionMovedException", "exceptions.rpcThrottling",
 	"exceptions.FailedSanityCheckException", "exceptions.UnknownScannerException", "exceptions.requestTooBig",
 	"exceptions.OutOfOrderScannerNextException", "exceptions.multiResponseTooLarge",
 }
 
-// counters are what a region server says about its clients' calls. The zero value is a server that has just started.
+// counters are a region server's statistics of its clients' calls. The zero value matches a server that has just
+// started.
 type counters struct {
 	at time.Time
-	// These only grow. failed includes the clients' own mistakes, and the two after it.
+	// These only grow. failed includes the clients' own mistakes, and also tooBusy and scansBroken.
 	finished, failed, tooBusy, scansBroken int64
 	// badChecksums counts only since the server last sampled its metrics.
 	badChecksums int64
@@ -58,11 +61,11 @@ func (n counters) suspicious(before counters) bool {
 	return n.failed > before.failed || slow
 }
 
-// page is the JSON of some beans.
-type page []byte
+// jmxPage is a response of /jmx: some MBeans as JSON.
+type jmxPage []byte
 
 // number returns an attribute, or 0 if this version of HBase lacks it. Decoding the whole page costs much more.
-func (p page) number(name string) int64 {
+func (p jmxPage) number(name string) int64 {
 	_, rest, _ := bytes.Cut(p, []byte(name+`"`))
 	rest = bytes.TrimLeft(rest, " :")
 	n, _ := strconv.ParseInt(string(rest[:len(rest)-len(bytes.TrimLeft(rest, "0123456789"))]), 10, 64)
@@ -73,33 +76,36 @@ func (p page) number(name string) int64 {
 type webPort struct {
 	server  payload.ServerName
 	number  int32
-	hidden  bool // by the ACL of the znode
-	refusal atomic.Pointer[refusal]
+	hidden  bool // the ACL of the server's znode hides the number
+	refusal atomic.Pointer[cachedError]
 }
 
-// refusal is an error that stands in for further attempts, because HBase would log each one.
-type refusal struct {
+// cachedError is a refusal by HBase that is returned again until a deadline instead of repeating the request, because
+// HBase would log each attempt.
+type cachedError struct {
 	err   error
 	until time.Time
 }
 
-func (r *refusal) holds() bool { return r != nil && time.Now().Before(r.until) }
+func (r *cachedError) isActive() bool { return r != nil && time.Now().Before(r.until) }
 
-// get reads a page at the address where the server has accepted a connection.
-func (c *caller) get(ctx context.Context, w *webPort, path string, maxBytes int64, read func(io.Reader) error) error {
+// getPage reads a page at the address where the server has accepted a connection.
+func (c *caller) getPage(
+	ctx context.Context, w *webPort, path string, maxBytes int64, read func(io.Reader) error,
+) error {
 	if w.hidden {
 		return errHiddenPort
 	}
 	if w.number <= 0 || w.number > math.MaxUint16 {
 		return errNoWebPort
 	}
-	if r := w.refusal.Load(); r.holds() {
+	if r := w.refusal.Load(); r.isActive() {
 		return r.err
 	}
 	route := c.routeTo(w.server.Address())
 	address, err := netip.ParseAddrPort(route.address)
 	if err != nil {
-		return errLeft
+		return errServerLeft
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.webTimeout)
 	defer cancel()
@@ -111,18 +117,18 @@ func (c *caller) get(ctx context.Context, w *webPort, path string, maxBytes int6
 		if errors.Is(err, hbaseclient.ErrTicket) && (last == nil || time.Since(last.until) > webLoginDelay) {
 			pause = visitInterval // a new ticket may help
 		}
-		w.refusal.Store(&refusal{err, time.Now().Add(pause)})
+		w.refusal.Store(&cachedError{err, time.Now().Add(pause)})
 	}
 	return err
 }
 
-// page reads a bean that has an attribute.
-func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (page, error) {
-	if !c.mayCount {
-		return nil, errNotAllowed
+// readJMX reads a page of /jmx, and fails unless it contains the attribute.
+func (c *caller) readJMX(ctx context.Context, w *webPort, path, attribute string) (jmxPage, error) {
+	if !c.mayReadCounters {
+		return nil, errCountersOff
 	}
 	text := bytes.NewBuffer(make([]byte, 0, usualPageBytes))
-	err := c.get(ctx, w, path, maxPageBytes, func(r io.Reader) error {
+	err := c.getPage(ctx, w, path, maxPageBytes, func(r io.Reader) error {
 		_, err := text.ReadFrom(r)
 		return err
 	})
@@ -135,7 +141,7 @@ func (c *caller) page(ctx context.Context, w *webPort, path, attribute string) (
 // counters reads a server's counters, which can be 10 s old.
 func (c *caller) counters(ctx context.Context, w *webPort) (counters, error) {
 	const finished = "TotalCallTime_num_ops"
-	p, err := c.page(ctx, w, callsPage, finished)
+	p, err := c.readJMX(ctx, w, callsPage, finished)
 	if err != nil {
 		return counters{}, err
 	}
@@ -151,15 +157,15 @@ func (c *caller) counters(ctx context.Context, w *webPort) (counters, error) {
 		active:       p.number(active),
 		writeQueue:   p.number("numCallsInWriteQueue"), scanQueue: p.number("numCallsInScanQueue"),
 	}
-	for _, name := range harmless {
+	for _, name := range harmlessExceptions {
 		n.failed -= p.number(name)
 	}
 	return n, nil
 }
 
-// blocked returns how often a server has rejected writes because a memstore was full.
-func (c *caller) blocked(ctx context.Context, w *webPort) (int64, error) {
+// blockedWrites returns how often a server has rejected writes because a memstore was full.
+func (c *caller) blockedWrites(ctx context.Context, w *webPort) (int64, error) {
 	const name = "blockedRequestCount"
-	p, err := c.page(ctx, w, blockedPage, name)
+	p, err := c.readJMX(ctx, w, blockedPage, name)
 	return p.number(name), err
 }

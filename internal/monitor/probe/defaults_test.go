@@ -9,8 +9,8 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-// byDefault is like inWorld, without the counters.
-func byDefault(t *testing.T, version string, test func(*world)) {
+// withDefaults is like inWorld, without the counters.
+func withDefaults(t *testing.T, version string, test func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, version, 2, 1)
@@ -22,7 +22,7 @@ func byDefault(t *testing.T, version string, test func(*world)) {
 }
 
 func TestDefaultChecksOnlyReadSamples(t *testing.T) {
-	byDefault(t, "2.6.4", func(w *world) {
+	withDefaults(t, "2.6.4", func(w *world) {
 		w.write("2.6.4", traffic{begun: steadily, ended: steadily})
 		w.raise("exceptions")
 		time.Sleep(2 * time.Minute)
@@ -49,7 +49,7 @@ func (w *world) blockWriteHandlers() {
 
 func TestHangsWithoutCounters(t *testing.T) {
 	for version, want := range map[string]string{"2.5.0": hang, "2.4.18": unknownWrites} {
-		byDefault(t, version, func(w *world) {
+		withDefaults(t, version, func(w *world) {
 			w.write(version, traffic{begun: steadily, ended: untilOneMinute})
 			time.Sleep(135 * time.Second)
 			w.expectVerdict(want)
@@ -101,7 +101,7 @@ func TestSampleAsksForNoRow(t *testing.T) {
 	err := reader(func(in *hbaserpc.ScanRequest, _ *hbaserpc.ScanResponse) (hbaserpc.Block, error) {
 		got = append(got, in)
 		return nil, nil
-	}).try("region")
+	}).openScanner("region")
 	if err != nil || len(got) != 1 {
 		t.Fatalf("got %d requests and %v; want one", len(got), err)
 	}

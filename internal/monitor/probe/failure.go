@@ -20,6 +20,8 @@ import (
 	"github.com/hquorum/hquorum/kerberos"
 )
 
+// This file connects to a server, and classifies the errors of a visit.
+
 // failure is why a visit has failed.
 type failure struct {
 	kind   hbasemodel.FailureKind
@@ -34,9 +36,11 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// reach does what a new client does first: it resolves the server's name and connects to its port. The connection for
-// calls would not notice that either has stopped working, because it stays open.
-func (p *Prober) reach(ctx context.Context, by *caller, name payload.ServerName, origin netip.Addr) *failure {
+// resolveAndConnect does what a new client does first: it resolves the server's name and connects to its port. The RPC
+// connection stays open, so it would not show that either step has stopped working.
+func (p *Prober) resolveAndConnect(
+	ctx context.Context, by *caller, name payload.ServerName, origin netip.Addr,
+) *failure {
 	resolving, cancel := context.WithTimeout(ctx, p.deadline)
 	defer cancel()
 	named, err := p.o.Resolve(resolving, name.Host)
@@ -125,8 +129,8 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	return &failure{hbasemodel.FailureSkipped, detail, loginRetryDelay}
 }
 
-// loginFailure returns the failure for a refused login. What a new ticket or a repaired keytab can cure is tried again
-// at the next visit. Package kerberos limits how often that reaches the KDC.
+// loginFailure returns the failure for a refused login. If a new ticket or a repaired keytab can fix it, the login is
+// retried at the next visit. Package kerberos limits how often those retries reach the KDC.
 func (p *Prober) loginFailure(err error) *failure {
 	f := &failure{hbasemodel.FailureSkipped, "hquorum cannot log in (" + err.Error() + ")", visitInterval}
 	unreadable := errors.Is(err, kerberos.ErrNoCredentials) || errors.Is(err, kerberos.ErrOptions)
@@ -144,8 +148,8 @@ func (p *Prober) loginFailure(err error) *failure {
 
 const closedDetail = "it has closed a TLS connection; if that persists, check HQUORUM_HBASE_CERT"
 
-// after returns f as the successor of an earlier refusal, which may be nil. A closed connection may be an accident, so
-// its pause grows only if it happens again.
+// after returns f with its pause adjusted for the previous refusal, which may be nil. A closed connection may be an
+// accident, so its pause doubles only if it happens again.
 func (f *failure) after(earlier *failure) *failure {
 	if earlier == nil || f.detail != closedDetail {
 		return f

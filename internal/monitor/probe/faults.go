@@ -14,37 +14,42 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
+// This file turns the results of visits and inspections into faults: ways in which a region server fails its clients
+// although it responds.
+
 const (
-	// maxFaults bounds the faults of one server that the members share.
+	// maxFaults bounds how many faults an inspection reports for one server.
 	maxFaults = 10
-	// trendReadings is the number of readings that begin a trend, and that end it. One burst can show in two.
+	// trendReadings is how many readings with growth begin a trend, and how many in a row without growth end it. Two
+	// would not do, because one burst of errors can show in two readings.
 	trendReadings = 3
 )
 
-// trend follows a counter of errors. Clients pause between their attempts, so it need not grow in every reading.
+// trend tracks whether a counter of errors keeps growing. Clients pause between their attempts, so it need not grow in
+// every reading.
 type trend struct {
-	known bool
-	value int64
-	// rises counts the readings in which it has grown, and calm those since the last of them.
-	rises, calm int
+	hasValue bool
+	value    int64
+	// rises counts the readings in which the counter has grown, and quietReadings those since the last of them.
+	rises, quietReadings int
 }
 
-func (t *trend) follow(value int64) {
-	t.note(t.known && value > t.value)
-	t.known, t.value = true, value
+func (t *trend) observe(value int64) {
+	t.record(t.hasValue && value > t.value)
+	t.hasValue, t.value = true, value
 }
 
-// note takes in one reading.
-func (t *trend) note(risen bool) {
-	t.calm++
+// record adds one reading. risen means that the counter has grown.
+func (t *trend) record(risen bool) {
+	t.quietReadings++
 	if risen {
-		t.rises, t.calm = t.rises+1, 0
-	} else if t.calm >= trendReadings {
+		t.rises, t.quietReadings = t.rises+1, 0
+	} else if t.quietReadings >= trendReadings {
 		t.rises = 0
 	}
 }
 
-// trends returns the counters by the fault that they show.
+// trends returns the trends, keyed by the fault that each indicates.
 func (i *inspection) trends() map[hbasemodel.FaultKind]*trend {
 	return map[hbasemodel.FaultKind]*trend{
 		hbasemodel.CallsFail: &i.failed, hbasemodel.TooBusy: &i.tooBusy, hbasemodel.ScansBreak: &i.scansBroken,
@@ -55,7 +60,7 @@ func (i *inspection) trends() map[hbasemodel.FaultKind]*trend {
 // faults returns what the inspection has found, without Server and Since.
 func (i *inspection) faults() (all []hbasemodel.ServerFault) {
 	for table, b := range i.broken {
-		if b.lasting {
+		if b.persistent {
 			all = append(all, hbasemodel.ServerFault{
 				Kind: hbasemodel.ReadsFail, Table: table, Region: b.region, Exception: b.exception,
 			})
@@ -73,8 +78,8 @@ func (i *inspection) faults() (all []hbasemodel.ServerFault) {
 	return all[:min(len(all), maxFaults)]
 }
 
-// inherit continues with the faults that another member has found on a server. probes may be nil.
-func (t *target) inherit(probes *hbasemodel.Probes) {
+// inheritFaults continues with the faults that another member has found on a server. probes may be nil.
+func (t *target) inheritFaults(probes *hbasemodel.Probes) {
 	i := &t.inspection
 	i.broken, i.sample = map[string]brokenRead{}, newSample()
 	for _, f := range cmp.Or(probes, &hbasemodel.Probes{}).Faults {
@@ -101,7 +106,7 @@ func compareFaults(a, b hbasemodel.ServerFault) int {
 	return cmp.Or(compareNames(a.Server, b.Server), cmp.Compare(a.Table, b.Table), cmp.Compare(a.Kind, b.Kind))
 }
 
-// setFaults replaces one of a server's lists of faults. Those that were in it keep their age.
+// setFaults replaces one of a server's lists of faults. A fault that was already in the list keeps its Since.
 func (c *cluster) setFaults(t *target, list *[]hbasemodel.ServerFault, found []hbasemodel.ServerFault) {
 	for n := range found {
 		f := &found[n]
@@ -113,7 +118,7 @@ func (c *cluster) setFaults(t *target, list *[]hbasemodel.ServerFault, found []h
 	c.changed, *list = c.changed || !slices.Equal(*list, found), found
 }
 
-// faults returns the faults of all servers, and says in one line where they could not be looked for.
+// faults returns the faults of all servers, and one line that describes what could not be checked.
 func (c *cluster) faults(leftAlone map[string]string) (all []hbasemodel.ServerFault, omitted string) {
 	var unchecked []*target
 	for _, t := range c.targets {
@@ -129,7 +134,7 @@ func (c *cluster) faults(leftAlone map[string]string) (all []hbasemodel.ServerFa
 		gaps = append(gaps, fmt.Sprintf("failing reads of table %s: %s",
 			andMore(first, len(leftAlone)), leftAlone[first]))
 	}
-	if c.census.tables != nil && !c.census.scanned && c.coprocessors.on(metaKey.table) == "" {
+	if c.regionCheck.tables != nil && !c.regionCheck.scannedMeta && c.coprocessors.foreignOn(metaKey.table) == "" {
 		gaps = append(gaps, "failing reads: the coprocessors of hbase:meta are not known yet")
 	}
 	if len(unchecked) > 0 {
@@ -137,13 +142,13 @@ func (c *cluster) faults(leftAlone map[string]string) (all []hbasemodel.ServerFa
 		gaps = append(gaps, fmt.Sprintf("failing calls on %s: %s",
 			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
 	}
-	if !c.mayCount {
+	if !c.mayReadCounters {
 		gaps = append(gaps, "rejected writes: "+textfmt.CountersOption()+" is off")
 	}
 	return all, strings.Join(gaps, "; ")
 }
 
-// andMore names the first of n things.
+// andMore returns the first of n names, followed by the number of the others.
 func andMore(first string, n int) string {
 	if n == 1 {
 		return first

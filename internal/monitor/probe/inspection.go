@@ -16,51 +16,64 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
+// This file inspects a region server: it opens a scanner on some of its regions, to find regions that are open but
+// whose reads fail.
+//
+// Normally an inspection reads a small rotating sample. If the server's counters show failed or slow calls, it sweeps
+// all regions. The counters alone prove nothing, because they include the clients' own mistakes. A table whose reads
+// are denied is skipped on all servers for a while.
+
 const (
-	// inspectionsPerTick and maxInspections bound the inspections of a cluster that begin, and that are under way.
+	// inspectionsPerTick bounds how many inspections of a cluster begin in one tick, and maxInspections how many are in
+	// flight.
 	inspectionsPerTick, maxInspections = 2, 32
-	// counterDelay is a little longer than a server caches its counters.
+	// counterDelay is a little longer than the time for which a server caches its counters.
 	counterDelay = 10*time.Second + tickInterval/2
 	// inspectionInterval lets a trend show within a minute, even if the first reading comes from that cache.
 	inspectionInterval = 20 * time.Second
-	// readTimeout is long because a read that has timed out may keep its handler, and the next one takes another.
+	// readTimeout is long because a read that has timed out may keep its RPC handler, and a retry would take another
+	// one.
 	readTimeout = 5 * time.Minute
-	// sweepInterval is how often all regions of a server are read while a suspicion lasts, unless it grows.
+	// sweepInterval is how often all regions of a server are read while its counters stay suspicious. If calls begin to
+	// fail more than twice as often, the next sweep begins early.
 	sweepInterval = 5 * time.Minute
 )
 
-// inspection finds the errors with which the open regions of one server answer. It reads a few regions each time,
-// and all of them if the counters raise a suspicion. Those include the clients' own mistakes, so they prove nothing.
+// inspection is the state of one server's inspections. A reading works on a copy, which replaces the original when the
+// result is recorded.
 type inspection struct {
 	counters                                   counters
 	failed, tooBusy, scansBroken, badChecksums trend
 	sample                                     sample
-	sweep                                      sweep
-	// slow is the region whose read has timed out in the last round.
-	slow string
-	// These are by table.
+	sweep                                      fullSweep
+	// timedOutRegion is the region whose read has timed out in the last round.
+	timedOutRegion string
+	// broken has a region with failing reads for each affected table. overQuota has the tables that exceed a space
+	// quota.
 	broken    map[string]brokenRead
 	overQuota []string
-	// omitted says why the counters could not be read, although that is allowed, or that there was no time.
+	// omitted is why the counters could not be read although that is allowed, or why Once could not finish. It is empty
+	// otherwise.
 	omitted string
 }
 
-// sweep is one read of each region of a server. It can take several inspections.
-type sweep struct {
+// fullSweep is one read of each region of a server. It can take several inspections.
+type fullSweep struct {
 	began time.Time
-	// rate is how many calls failed in a second when it began.
-	rate float64
-	left map[regionKey]bool
+	// rate is the number of failed calls per second when the sweep began.
+	rate      float64
+	remaining map[regionKey]bool
 }
 
-// renew begins a sweep, unless a recent one has answered a similar suspicion. A client can repeat a mistake for months.
-func (s *sweep) renew(regions []openRegion, rate float64) {
-	if len(s.left) > 0 || time.Since(s.began) < sweepInterval && rate <= 2*s.rate {
+// renew begins a sweep, unless one is in progress or a recent one began at a similar rate of failures. A client can
+// repeat a mistake for months, which must not cause constant sweeps.
+func (s *fullSweep) renew(regions []openRegion, rate float64) {
+	if len(s.remaining) > 0 || time.Since(s.began) < sweepInterval && rate <= 2*s.rate {
 		return
 	}
-	*s = sweep{time.Now(), rate, make(map[regionKey]bool, len(regions))}
+	*s = fullSweep{time.Now(), rate, make(map[regionKey]bool, len(regions))}
 	for _, r := range regions {
-		s.left[r.key] = true
+		s.remaining[r.key] = true
 	}
 }
 
@@ -68,31 +81,32 @@ func (s *sweep) renew(regions []openRegion, rate float64) {
 type brokenRead struct {
 	region, exception string
 	since             time.Time
-	// lasting means that reads have failed for longer than a call may take.
-	lasting bool
+	// persistent means that reads have failed for longer than a call may take.
+	persistent bool
 }
 
-// inspectDue starts up to most of the inspections that are due. Suspects get their turn ten times as often as others.
-func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(*survey) bool) {
+// inspectDue starts the inspections that are due, but no more than most. Suspect servers are inspected ten times as
+// often as others.
+func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(*schedule) bool) {
 	var waiting []*target
 	free, now := maxInspections, time.Now()
 	for _, t := range c.targets {
-		if t.inspected.busy {
+		if t.inspectionSchedule.busy {
 			free--
-		} else if t.web != nil && t.answers() && c.census.open != nil && due(&t.inspected) {
+		} else if t.web != nil && t.isResponsive() && c.regionCheck.open != nil && due(&t.inspectionSchedule) {
 			waiting = append(waiting, t)
 		}
 	}
 	urgency := func(t *target) float64 {
-		if t.suspected || t.inspected.doubtful {
-			return 10 * now.Sub(t.inspected.began).Seconds()
+		if t.countersSuspicious || t.inspectionSchedule.needsRecheck {
+			return 10 * now.Sub(t.inspectionSchedule.lastStartAt).Seconds()
 		}
-		return now.Sub(t.inspected.began).Seconds()
+		return now.Sub(t.inspectionSchedule.lastStartAt).Seconds()
 	}
 	for range min(most, free, len(waiting)) {
 		t := slices.MaxFunc(waiting, func(a, b *target) int { return cmp.Compare(urgency(a), urgency(b)) })
 		waiting = slices.DeleteFunc(waiting, func(other *target) bool { return other == t })
-		p.startReading(ctx, &t.inspected, p.inspectionReading(c, t))
+		p.startReading(ctx, &t.inspectionSchedule, p.inspectionReading(c, t))
 	}
 }
 
@@ -101,55 +115,60 @@ func (p *Prober) inspectDue(ctx context.Context, c *cluster, most int, due func(
 func (c *cluster) findOverdue(limit time.Duration) {
 	var overdue string
 	for _, t := range c.targets {
-		if t.inspection.slow != "" || t.inspected.busy && time.Since(t.inspected.began) > limit {
+		if t.inspection.timedOutRegion != "" ||
+			t.inspectionSchedule.busy && time.Since(t.inspectionSchedule.lastStartAt) > limit {
 			overdue = max(overdue, t.name.Address())
 		}
 	}
-	c.changed, c.overdue = c.changed || overdue != c.overdue, overdue
+	c.changed, c.overdueServer = c.changed || overdue != c.overdueServer, overdue
 }
 
 func (p *Prober) inspectionReading(c *cluster, t *target) reading {
-	i, regions := t.inspection, slices.Clone(c.census.open[t.name])
+	i, regions := t.inspection, slices.Clone(c.regionCheck.open[t.name])
 	i.broken = maps.Clone(i.broken)
-	timeout, size, spared, moved, readers := readTimeout, sampleSize, c.spared, c.failedElsewhere(t), p.readers(c)
-	leftAlone := func(table string) bool { return spared[table].holds() || readers.coprocessors.on(table) != "" }
+	timeout, size := readTimeout, sampleSize
+	skippedNow, moved, readers := c.skippedTables, c.failedElsewhere(t), p.readers(c)
+	leftAlone := func(table string) bool {
+		return skippedNow[table].isActive() || readers.coprocessors.foreignOn(table) != ""
+	}
 	if p.quorum == nil {
-		timeout, size = p.deadline/2, max(sampleSize, oneLookSize/len(c.census.open))
+		timeout, size = p.deadline/2, max(sampleSize, onceSampleSize/len(c.regionCheck.open))
 	}
 	return func(ctx context.Context) func() {
-		took := i.askQuotas(ctx, c.caller, t.name)
+		took := i.readQuotas(ctx, c.caller, t.name)
 		i.keepOnly(regions)
-		suspicious, rate := i.count(ctx, c.caller, t.web)
+		suspicious, rate := i.readCounters(ctx, c.caller, t.web)
 		if suspicious {
 			i.sweep.renew(regions, rate)
 		}
 		suspects, chosen := append(i.suspects(regions), moved...), i.choose(regions, size, leftAlone)
 		denials := i.read(readers.of(ctx, t.name, timeout), suspects, chosen, p.deadline)
 		return func() {
-			c.spare(denials)
+			c.skipTables(denials)
 			for table, b := range i.broken {
 				c.failedOn[regionKey{table, b.region}] = t.name
 			}
 			c.changed = c.changed || i.omitted != t.inspection.omitted
 			t.inspection = i
-			t.answeredAfter(took)
-			t.inspected.doubtful = len(i.broken)+len(i.sweep.left) > 0 || i.slow != "" ||
+			t.noteLatency(took)
+			t.inspectionSchedule.needsRecheck = len(i.broken)+len(i.sweep.remaining) > 0 || i.timedOutRegion != "" ||
 				i.tooBusy.rises+i.scansBroken.rises+i.badChecksums.rises > 0
 			c.setFaults(t, &t.inspectionFaults, i.faults())
 		}
 	}
 }
 
-// count reads the counters, and reports whether they raise a suspicion, and how many calls fail in a second.
-func (i *inspection) count(ctx context.Context, c *caller, web *webPort) (suspicious bool, rate float64) {
+// readCounters reads the counters and updates the trends. It returns whether they are suspicious, and the number of
+// failed calls per second.
+func (i *inspection) readCounters(ctx context.Context, c *caller, web *webPort) (suspicious bool, rate float64) {
 	now, err := c.counters(ctx, web)
 	var blocked int64
 	if err == nil {
-		blocked, err = c.blocked(ctx, web)
+		blocked, err = c.blockedWrites(ctx, web)
 	}
-	if errors.Is(err, errNotAllowed) { // nothing else would end what a member with counters has found
+	if errors.Is(err, errCountersOff) { // let the trends inherited from a member with counters expire
 		for _, t := range i.trends() {
-			t.note(false)
+			t.record(false)
 		}
 		return false, 0
 	}
@@ -157,22 +176,22 @@ func (i *inspection) count(ctx context.Context, c *caller, web *webPort) (suspic
 		i.omitted = fmt.Sprintf("%.300s", err)
 		return false, 0
 	}
-	i.failed.follow(now.failed)
-	i.tooBusy.follow(now.tooBusy + blocked)
-	i.scansBroken.follow(now.scansBroken)
-	i.badChecksums.follow(i.badChecksums.value + now.badChecksums)
+	i.failed.observe(now.failed)
+	i.tooBusy.observe(now.tooBusy + blocked)
+	i.scansBroken.observe(now.scansBroken)
+	i.badChecksums.observe(i.badChecksums.value + now.badChecksums)
 	before := i.counters
 	i.counters, i.omitted = now, ""
 	return now.suspicious(before), float64(now.failed-before.failed) / now.at.Sub(before.at).Seconds()
 }
 
-// askQuotas asks on which tables the server enforces a space quota. No counter shows the batches that it rejects.
-// It returns how long the answer took, or 0 if there was none.
-func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.ServerName) time.Duration {
+// readQuotas asks on which tables the server enforces a space quota, because no counter shows the batches that it
+// rejects for that. It returns how long the call took, or 0 if it failed.
+func (i *inspection) readQuotas(ctx context.Context, c *caller, server payload.ServerName) time.Duration {
 	began := time.Now()
 	var out pb.SpaceQuotas
 	_, err := c.rpc.Call(ctx, server.Address(), hbaserpc.AdminService, "GetSpaceQuotaSnapshots", &hbaserpc.Empty{}, nil,
-		generated{&out})
+		protoMessage{&out})
 	if err != nil {
 		return 0
 	}
@@ -189,11 +208,11 @@ func (i *inspection) askQuotas(ctx context.Context, c *caller, server payload.Se
 func (i *inspection) keepOnly(regions []openRegion) {
 	left := map[regionKey]bool{}
 	for _, r := range regions {
-		if i.sweep.left[r.key] {
+		if i.sweep.remaining[r.key] {
 			left[r.key] = true
 		}
 	}
-	i.sweep.left = left
+	i.sweep.remaining = left
 	gone := func(table string) bool {
 		return !slices.ContainsFunc(regions, func(r openRegion) bool { return r.key.table == table })
 	}
@@ -202,20 +221,21 @@ func (i *inspection) keepOnly(regions []openRegion) {
 }
 
 const (
-	// sampleSize is how many regions an inspection reads without a suspicion.
+	// sampleSize is how many regions an inspection reads if the counters are not suspicious.
 	sampleSize = 8
-	// oneLookSize is how many the servers of a small cluster share during Once, which gets no next turn.
-	oneLookSize = sampleSize * maxInspections
+	// onceSampleSize is how many regions Once reads in a small cluster, divided among its servers. It is larger because
+	// no later inspection follows.
+	onceSampleSize = sampleSize * maxInspections
 )
 
-// sample takes the regions of one server in turn, in the order of their encoded names. Those are hashes, so each
+// sample rotates through the regions of one server, in the order of their encoded names. Those are hashes, so each
 // sample is spread over the tables.
 type sample struct {
 	// last is the encoded name after which the next sample begins.
 	last string
 }
 
-// newSample begins anywhere, so that commands and members that restart do not always read the same regions.
+// newSample begins at a random region, so that commands and restarted members do not always read the same ones.
 func newSample() sample { return sample{last: fmt.Sprintf("%08x", rand.Uint32())} }
 
 // suspects returns the regions whose last read has failed or timed out.
@@ -227,16 +247,16 @@ func (i *inspection) suspects(regions []openRegion) (all []openRegion) {
 		}
 		all = append(all, regions[at]) // keepOnly has dropped the tables without a region
 	}
-	if at := slices.IndexFunc(regions, func(r openRegion) bool { return r.key.name == i.slow }); at >= 0 {
+	if at := slices.IndexFunc(regions, func(r openRegion) bool { return r.key.name == i.timedOutRegion }); at >= 0 {
 		all = append(all, regions[at])
 	}
 	return all
 }
 
-// failedElsewhere returns, once, the regions of a server whose reads have failed on another one. A move or a restart
-// repairs no file, and the sample may not reach them for hours.
+// failedElsewhere returns the regions of a server whose reads have failed on another server, and forgets them. A move
+// or a restart repairs no file, and the sample may not reach them for hours.
 func (c *cluster) failedElsewhere(t *target) (all []openRegion) {
-	for _, r := range c.census.open[t.name] {
+	for _, r := range c.regionCheck.open[t.name] {
 		if on, failed := c.failedOn[r.key]; failed && on != t.name {
 			delete(c.failedOn, r.key)
 			all = append(all, r)
@@ -249,50 +269,50 @@ func (c *cluster) failedElsewhere(t *target) (all []openRegion) {
 func (i *inspection) choose(regions []openRegion, size int, leftAlone func(table string) bool) (chosen []openRegion) {
 	slices.SortFunc(regions, func(a, b openRegion) int { return cmp.Compare(a.key.name, b.key.name) })
 	next := max(0, slices.IndexFunc(regions, func(r openRegion) bool { return r.key.name > i.sample.last }))
-	sampling := len(i.sweep.left) == 0
+	sampling := len(i.sweep.remaining) == 0
 	for _, r := range slices.Concat(regions[next:], regions[:next]) {
 		if leftAlone(r.key.table) {
-			delete(i.sweep.left, r.key)
-		} else if i.sweep.left[r.key] || sampling && len(chosen) < size {
+			delete(i.sweep.remaining, r.key)
+		} else if i.sweep.remaining[r.key] || sampling && len(chosen) < size {
 			chosen = append(chosen, r)
 		}
 	}
 	return chosen
 }
 
-// read tries the suspects and then the chosen regions, one after the other, so that it holds at most one handler. It
-// starts no read after half of limit. It returns why tables must be spared, by table.
+// read tries the suspects and then the chosen regions, one after the other, so that it occupies at most one RPC
+// handler. It starts no read after half of limit. It returns the tables whose reads were denied, each with the error.
 func (i *inspection) read(r reader, suspects, chosen []openRegion, limit time.Duration) (denials map[string]error) {
 	start, failed, denials := time.Now(), map[string]bool{}, map[string]error{}
-	i.slow = ""
+	i.timedOutRegion = ""
 	for n, region := range slices.Concat(suspects, chosen) {
 		table, began := region.key.table, time.Now()
 		if began.Sub(start) >= limit/2 {
 			break
 		}
-		suspected := n < len(suspects) || i.sweep.left[region.key]
-		if delete(i.sweep.left, region.key); n >= len(suspects) {
+		suspected := n < len(suspects) || i.sweep.remaining[region.key]
+		if delete(i.sweep.remaining, region.key); n >= len(suspects) {
 			i.sample.last = region.key.name
 		}
 		if failed[table] || denials[table] != nil {
 			continue
 		}
 		var remote *hbaserpc.RemoteError
-		switch err := r.try(string(region.full)); {
+		switch err := r.openScanner(string(region.full)); {
 		case err == nil, errors.Is(err, errCoprocessor):
 			delete(i.broken, table)
 		case errors.Is(err, errReopened), errors.Is(err, errUnreported):
-			if suspected { // it keeps its turn until the next report
-				i.sweep.left[region.key] = true
+			if suspected { // try it again after the server's next report
+				i.sweep.remaining[region.key] = true
 			}
 		case hbaserpc.Elsewhere(err),
 			hbaserpc.HasClass(err, hbaserpc.RegionOpening, hbaserpc.CallQueueTooBig, hbaserpc.CallDropped):
 		case timedOut(err):
-			i.slow = region.key.name
+			i.timedOutRegion = region.key.name
 			return denials
-		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // the next visit judges that
+		case !errors.As(err, &remote), errors.Is(err, hbaserpc.ErrAuthentication): // left to the next visit
 			return denials
-		case denies(remote):
+		case isDenial(remote):
 			delete(i.broken, table)
 			denials[table] = errors.New(exceptionName(remote))
 		default:
@@ -311,15 +331,15 @@ const (
 	// coprocessorHost is in the stack trace of whatever a coprocessor's hook throws.
 	coprocessorHost = "org.apache.hadoop.hbase.coprocessor.CoprocessorHost"
 
-	// A table is spared for a minute for each table that is spared, within these bounds. So even thousands of tables
-	// cost about one denial a minute.
-	minSpareTime, maxSpareTime = time.Hour, 24 * time.Hour
+	// A denied table is skipped for as many minutes as there are skipped tables, within these bounds. So even thousands
+	// of such tables cost about one denied read a minute.
+	minSkipTime, maxSkipTime = time.Hour, 24 * time.Hour
 )
 
-// denies reports whether an exception turns down hquorum's read, and so says nothing about the region's health. Access
-// control, quotas and coprocessors do that by telling the client not to try again. HBase says the same of damaged
-// files, but then names the damage, or gives it as the cause.
-func denies(e *hbaserpc.RemoteError) bool {
+// isDenial reports whether an exception rejects hquorum's read, and so is no evidence about the region's health. Access
+// control, quotas and coprocessors reject a read with an exception that must not be retried. HBase uses those for
+// damaged files too, but then the class names the damage, or the trace has a cause.
+func isDenial(e *hbaserpc.RemoteError) bool {
 	switch {
 	case hbaserpc.HasClass(e, hbaserpc.AccessDenied, throttled):
 		return true
@@ -329,17 +349,17 @@ func denies(e *hbaserpc.RemoteError) bool {
 	return strings.Contains(e.Trace, coprocessorHost) || !strings.Contains(e.Trace, "\nCaused by: ")
 }
 
-// spared has the tables that are not read on any server for a while, by name. It is immutable.
-type spared map[string]*refusal
+// skippedTables has the tables that are not read on any server for a while, by name. It is immutable.
+type skippedTables map[string]*cachedError
 
-// spare adds tables, each with its reason, to those that are spared, and removes those whose time is over.
-func (c *cluster) spare(denials map[string]error) {
-	all := spared{}
-	maps.Copy(all, c.spared)
-	maps.DeleteFunc(all, func(_ string, r *refusal) bool { return !r.holds() })
+// skipTables adds the denied tables to c.skippedTables, and removes the entries that have expired.
+func (c *cluster) skipTables(denials map[string]error) {
+	all := skippedTables{}
+	maps.Copy(all, c.skippedTables)
+	maps.DeleteFunc(all, func(_ string, r *cachedError) bool { return !r.isActive() })
 	for table, why := range denials {
-		pause := min(max(time.Duration(len(all))*time.Minute, minSpareTime), maxSpareTime)
-		all[table] = &refusal{why, time.Now().Add(pause)}
+		pause := min(max(time.Duration(len(all))*time.Minute, minSkipTime), maxSkipTime)
+		all[table] = &cachedError{why, time.Now().Add(pause)}
 	}
-	c.changed, c.spared = c.changed || !maps.Equal(all, c.spared), all
+	c.changed, c.skippedTables = c.changed || !maps.Equal(all, c.skippedTables), all
 }

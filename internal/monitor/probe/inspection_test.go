@@ -44,7 +44,7 @@ func (w *world) expectOmitted(want string) {
 }
 
 // Each fault is found within a minute, outlasts the member that has found it, and ends with its cause.
-func TestFaults(t *testing.T) {
+func TestFaultsAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 	answer := func(method string, err error) func(*world) {
 		return func(w *world) { w.answers["rs1 "+method] = err }
 	}
@@ -152,7 +152,7 @@ func TestMistakesAreOnlyANotice(t *testing.T) {
 	}
 }
 
-func TestShortTroubleIsNoFault(t *testing.T) {
+func TestBriefErrorsAreNoFault(t *testing.T) {
 	inWorld(t, "2.6.4", 2, func(w *world) {
 		w.set(w.openOrders)
 		for range 10 { // in every phase of the inspections
@@ -211,14 +211,14 @@ func TestSlowReadIsNotHealthy(t *testing.T) {
 	})
 }
 
-func TestOneLookAtReads(t *testing.T) {
+func TestOnceChecksReads(t *testing.T) {
 	for want, answer := range map[string]error{lostBlocks: errLostBlock, slowReads: errHang} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "2.6.4", 2, 1)
 			w.openOrders()
 			w.raise("exceptions")
 			w.answers["rs1 Scan"] = answer
-			w.lookOnce()
+			w.probeOnce()
 			w.expectVerdict(want)
 		})
 	}

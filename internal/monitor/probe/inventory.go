@@ -13,9 +13,14 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-// inventory asks the master for what its version keeps outside the quorum. It returns before, which may be nil, if
-// nothing has changed or the master stops answering.
-func (i *interview) inventory(ctx context.Context, version string, before *hbasemodel.Inventory) *hbasemodel.Inventory {
+// This file asks the active master for the state that newer versions of HBase keep outside the quorum: switches,
+// tables, namespaces and replication.
+
+// inventory asks the master for the state that its version keeps outside the quorum. It returns before, which may be
+// nil, if nothing has changed or the master stops answering.
+func (i *masterQuery) inventory(
+	ctx context.Context, version string, before *hbasemodel.Inventory,
+) *hbasemodel.Inventory {
 	version3 := isAtLeast(version, 3, 0)
 	now := &hbasemodel.Inventory{}
 	if isAtLeast(version, 2, 6) {
@@ -26,13 +31,13 @@ func (i *interview) inventory(ctx context.Context, version string, before *hbase
 		now.Tables = i.tables(ctx, cmp.Or(before, now).Tables)
 		now.Namespaces = i.namespaces(ctx)
 	}
-	if i.lost || reflect.DeepEqual(now, before) {
+	if i.unresponsive || reflect.DeepEqual(now, before) {
 		return before
 	}
 	return now
 }
 
-func (i *interview) switches(ctx context.Context) map[string]bool {
+func (i *masterQuery) switches(ctx context.Context) map[string]bool {
 	on := map[string]bool{}
 	for _, s := range []struct {
 		name, method string
@@ -44,7 +49,7 @@ func (i *interview) switches(ctx context.Context) map[string]bool {
 		{"split", "IsSplitOrMergeEnabled", &hbaserpc.Flag{}},
 		{"merge", "IsSplitOrMergeEnabled", &hbaserpc.Flag{On: true}},
 	} {
-		if out := (&hbaserpc.Flag{}); i.ask(ctx, s.method, s.in, out) {
+		if out := (&hbaserpc.Flag{}); i.tryCall(ctx, s.method, s.in, out) {
 			on[s.name] = out.On
 		}
 	}
@@ -58,12 +63,12 @@ func (i *interview) switches(ctx context.Context) map[string]bool {
 const maxStateCalls = 20
 
 // tables returns the master's tables, or nil if it does not list them. before holds the rows of the last visit.
-func (i *interview) tables(ctx context.Context, before []*hbasemodel.Table) []*hbasemodel.Table {
+func (i *masterQuery) tables(ctx context.Context, before []*hbasemodel.Table) []*hbasemodel.Table {
 	var all, enabled, disabled hbaserpc.GetTableNamesResponse
 	filter := hbaserpc.TableFilter{IncludeSystem: true}
-	if !i.ask(ctx, "GetTableNames", &hbaserpc.GetTableNamesRequest{TableFilter: filter}, &all) ||
-		!i.ask(ctx, "ListTableNamesByState", &hbaserpc.Flag{On: true}, &enabled) ||
-		!i.ask(ctx, "ListTableNamesByState", &hbaserpc.Flag{}, &disabled) {
+	if !i.tryCall(ctx, "GetTableNames", &hbaserpc.GetTableNamesRequest{TableFilter: filter}, &all) ||
+		!i.tryCall(ctx, "ListTableNamesByState", &hbaserpc.Flag{On: true}, &enabled) ||
+		!i.tryCall(ctx, "ListTableNamesByState", &hbaserpc.Flag{}, &disabled) {
 		return nil
 	}
 	states := map[payload.TableName]payload.TableState{}
@@ -84,7 +89,7 @@ func (i *interview) tables(ctx context.Context, before []*hbasemodel.Table) []*h
 		if row.State = state; !settled && name.Namespace != "hbase" { // system tables are always enabled
 			var out hbaserpc.GetTableStateResponse
 			if stateCalls++; stateCalls > maxStateCalls ||
-				!i.ask(ctx, "GetTableState", &hbaserpc.TableRequest{Table: name}, &out) {
+				!i.tryCall(ctx, "GetTableState", &hbaserpc.TableRequest{Table: name}, &out) {
 				out.State = guessTransition(was[row.Name])
 			}
 			row.State = out.State
@@ -110,9 +115,9 @@ func guessTransition(was *hbasemodel.Table) payload.TableState {
 }
 
 // namespaces returns the master's namespaces, or nil if it does not list them.
-func (i *interview) namespaces(ctx context.Context) []*hbasemodel.Namespace {
+func (i *masterQuery) namespaces(ctx context.Context) []*hbasemodel.Namespace {
 	var out hbaserpc.ListNamespaceDescriptorsResponse
-	if !i.ask(ctx, "ListNamespaceDescriptors", &hbaserpc.Empty{}, &out) {
+	if !i.tryCall(ctx, "ListNamespaceDescriptors", &hbaserpc.Empty{}, &out) {
 		return nil
 	}
 	rows := []*hbasemodel.Namespace{}
@@ -131,7 +136,7 @@ func (i *interview) namespaces(ctx context.Context) []*hbasemodel.Namespace {
 }
 
 // replication returns the peers, unless the quorum has them, and their queues if withQueues is set.
-func (i *interview) replication(ctx context.Context, withQueues bool) ([]*hbasemodel.Peer, []*hbasemodel.Queue) {
+func (i *masterQuery) replication(ctx context.Context, withQueues bool) ([]*hbasemodel.Peer, []*hbasemodel.Queue) {
 	kept, err := i.o.Model.Replication(i.parent)
 	if err != nil {
 		return nil, nil
@@ -150,9 +155,9 @@ func (i *interview) replication(ctx context.Context, withQueues bool) ([]*hbasem
 	return peers, i.queues(ctx)
 }
 
-func (i *interview) peers(ctx context.Context) []*hbasemodel.Peer {
+func (i *masterQuery) peers(ctx context.Context) []*hbasemodel.Peer {
 	var out hbaserpc.ListReplicationPeersResponse
-	if !i.ask(ctx, "ListReplicationPeers", &hbaserpc.Empty{}, &out) {
+	if !i.tryCall(ctx, "ListReplicationPeers", &hbaserpc.Empty{}, &out) {
 		return nil
 	}
 	rows := []*hbasemodel.Peer{}
@@ -167,13 +172,13 @@ func (i *interview) peers(ctx context.Context) []*hbasemodel.Peer {
 
 // queues returns the replication queues that the region servers have reported to the master. It repeats the
 // last answer if it is too early to ask again.
-func (i *interview) queues(ctx context.Context) []*hbasemodel.Queue {
+func (i *masterQuery) queues(ctx context.Context) []*hbasemodel.Queue {
 	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{hbaserpc.StatusLiveServers}}
 	if !i.budget.allows("GetClusterStatus", in) {
 		return i.lastQueues
 	}
 	var out hbaserpc.GetClusterStatusResponse
-	if !i.ask(ctx, "GetClusterStatus", in, &out) {
+	if !i.tryCall(ctx, "GetClusterStatus", in, &out) {
 		return nil
 	}
 	rows := []*hbasemodel.Queue{}

@@ -20,6 +20,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file has the visit to the active master, which asks for its readiness, its view of the servers, and the regions
+// in transition.
+
 const (
 	// startupTask is part of the description of the master's initialization task.
 	startupTask = "Master startup"
@@ -32,36 +35,38 @@ const (
 	statusMasterCoprocessors hbaserpc.StatusOption = 6
 )
 
-// safeMethods are those that ask may call on a master with a foreign coprocessor. They have no hooks, except for
-// GetClusterStatus, which is the only way to learn of any coprocessor.
+// safeMethods are the methods that tryCall may call on a master with a foreign coprocessor. They run no hooks, except
+// for GetClusterStatus, which is the only way to learn of any coprocessor.
 var safeMethods = []string{
 	"GetClusterStatus", "IsBalancerEnabled", "IsMasterInMaintenanceMode", "IsNormalizerEnabled",
 	"IsSnapshotCleanupEnabled", "IsSplitOrMergeEnabled",
 }
 
-// interview is one visit to the active master.
-type interview struct {
+// masterQuery is the state of one visit to the active master. It belongs to the goroutine of that visit.
+type masterQuery struct {
 	*Prober
 	*caller
-	parent string
-	name   payload.ServerName
-	since  time.Time
-	denied map[string]bool
-	// before is the master's previous answer, or nil.
-	before *hbasemodel.MasterProbe
+	parent        string
+	name          payload.ServerName
+	since         time.Time
+	deniedMethods map[string]bool
+	// previous is the master's previous answer, or nil.
+	previous *hbasemodel.MasterProbe
 	// lastQueues are the replication queues of the previous visit.
 	lastQueues []*hbasemodel.Queue
 	// coprocessor is a foreign coprocessor of the master, or "".
 	coprocessor string
-	// lost means that the master has stopped answering, so that further calls would only time out.
-	lost bool
+	// unresponsive means that the master has stopped answering, so that further calls would only time out.
+	unresponsive bool
 }
 
 // masterVisit returns the next visit to the active master.
 func (p *Prober) masterVisit(c *cluster, t *target) visit {
-	i := &interview{Prober: p, caller: c.caller, parent: c.parent, name: t.name, since: t.since, denied: t.denied}
+	i := &masterQuery{
+		Prober: p, caller: c.caller, parent: c.parent, name: t.name, since: t.since, deniedMethods: t.deniedMethods,
+	}
 	if c.master != nil && c.master.Epoch == t.epoch {
-		i.before = c.master
+		i.previous = c.master
 	}
 	epoch, inventory := t.epoch, c.inventory
 	if inventory != nil {
@@ -69,8 +74,8 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 	}
 	return func(ctx context.Context) (func(), error) {
 		m := &hbasemodel.MasterProbe{Server: i.name, Epoch: epoch, At: time.Now()}
-		// Most calls succeed while the master initializes, or wait for a system table while its region moves. This one
-		// does neither. It asks about a procedure that cannot exist.
+		// Most calls succeed even while the master initializes, or block while the region of a system table moves.
+		// getProcedureResult does neither, so it shows whether the master is ready. The procedure cannot exist.
 		none := &hbaserpc.Procedure{ID: math.MaxInt64}
 		err := i.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
 		if m.Readiness.State = i.stateOf(err); m.Readiness.State == "" {
@@ -89,29 +94,29 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 		}
 		return func() {
 			c.inventory = inventory
-			t.answeredAfter(took)
-			m.Cleared = p.cleared(c, m, status)
+			t.noteLatency(took)
+			m.Cleared = p.clearedServers(c, m, status)
 			c.recordMaster(m, status)
 		}, nil
 	}
 }
 
-// inMaintenanceMode asks a ready master for its mode, which never changes. Before HBase 2.2, the same call tells
-// whether hbck runs.
-func (i *interview) inMaintenanceMode(ctx context.Context, version string) bool {
-	if b := i.before; b != nil && b.Readiness.State == hbasemodel.MasterReady && b.Version != "" {
+// inMaintenanceMode asks a ready master for its mode, which never changes. Before HBase 2.2, the same call reports
+// whether hbck is running instead.
+func (i *masterQuery) inMaintenanceMode(ctx context.Context, version string) bool {
+	if b := i.previous; b != nil && b.Readiness.State == hbasemodel.MasterReady && b.Version != "" {
 		return b.MaintenanceMode
 	}
 	var out hbaserpc.Flag
-	return isAtLeast(version, 2, 2) && i.ask(ctx, "IsMasterInMaintenanceMode", &hbaserpc.Empty{}, &out) && out.On
+	return isAtLeast(version, 2, 2) && i.tryCall(ctx, "IsMasterInMaintenanceMode", &hbaserpc.Empty{}, &out) && out.On
 }
 
 // stateOf returns the master's state as the error of a call indicates it, or "" if it indicates none.
-func (i *interview) stateOf(err error) hbasemodel.MasterState {
+func (i *masterQuery) stateOf(err error) hbasemodel.MasterState {
 	switch {
 	case err == nil:
 		return hbasemodel.MasterReady
-	case i.before != nil && i.before.Readiness.State == hbasemodel.MasterReady: // it is stopping
+	case i.previous != nil && i.previous.Readiness.State == hbasemodel.MasterReady: // it is stopping
 	case hbaserpc.HasClass(err, hbaserpc.PleaseHold):
 		return hbasemodel.MasterInitializing
 	case hbaserpc.HasClass(err, hbaserpc.ServerNotRunning):
@@ -121,7 +126,7 @@ func (i *interview) stateOf(err error) hbasemodel.MasterState {
 }
 
 // status asks for the status of the cluster, and completes m. It returns nil if the master does not provide it.
-func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbaserpc.ClusterStatus {
+func (i *masterQuery) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbaserpc.ClusterStatus {
 	if m.Readiness.State == hbasemodel.MasterNotRunning {
 		return nil
 	}
@@ -131,14 +136,14 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 	}}
 	ready, age := m.Readiness.State == hbasemodel.MasterReady, m.At.Sub(i.since)
 	switch {
-	case ready && i.before != nil && i.before.Readiness.State == hbasemodel.MasterReady:
-		m.Readiness = i.before.Readiness
-	case !ready || age < maxAgeForTasks || i.before != nil:
+	case ready && i.previous != nil && i.previous.Readiness.State == hbasemodel.MasterReady:
+		m.Readiness = i.previous.Readiness
+	case !ready || age < maxAgeForTasks || i.previous != nil:
 		in.Options = append(in.Options, hbaserpc.StatusTasks)
 		if !i.budget.allows("GetClusterStatus", in) {
 			in.Options = in.Options[:len(in.Options)-1]
 		}
-		if ready && (i.before != nil || age < visitInterval) {
+		if ready && (i.previous != nil || age < visitInterval) {
 			m.Readiness.AfterMs, m.Readiness.AtMost = max(age.Milliseconds(), 1), true
 		}
 	}
@@ -147,7 +152,7 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 	if i.callMaster(ctx, i.name, "GetClusterStatus", in, &out) != nil {
 		return nil
 	}
-	i.coprocessor = cmp.Or(foreign(out.loaded.GetClusterStatus().GetMasterCoprocessors())...)
+	i.coprocessor = cmp.Or(foreignNames(out.loaded.GetClusterStatus().GetMasterCoprocessors())...)
 	m.Coprocessor = i.coprocessor
 	i.readTasks(m, out.Status.Tasks)
 	m.Transitions = i.transitions(m.At, out.Status.Transitions)
@@ -155,7 +160,7 @@ func (i *interview) status(ctx context.Context, m *hbasemodel.MasterProbe) *hbas
 		out.Status.Servers = append(out.Status.Servers, live.Server)
 	}
 	if ready && len(out.Status.Servers) > 0 {
-		i.compare(m, listed, out.Status.Servers)
+		i.compareServers(m, listed, out.Status.Servers)
 	}
 	return &out.Status
 }
@@ -168,29 +173,29 @@ type masterStatus struct {
 
 // Decode implements hbaserpc.Message.
 func (m *masterStatus) Decode(b []byte) error {
-	return cmp.Or(m.GetClusterStatusResponse.Decode(b), generated{&m.loaded}.Decode(b))
+	return cmp.Or(m.GetClusterStatusResponse.Decode(b), protoMessage{&m.loaded}.Decode(b))
 }
 
 // readTasks sets the current step of the master's initialization, or how long the initialization took.
-func (i *interview) readTasks(m *hbasemodel.MasterProbe, tasks []hbaserpc.Task) {
+func (i *masterQuery) readTasks(m *hbasemodel.MasterProbe, tasks []hbaserpc.Task) {
 	at := slices.IndexFunc(tasks, func(t hbaserpc.Task) bool { return strings.Contains(t.Description, startupTask) })
 	if at < 0 {
 		return
 	}
 	if m.Readiness.State != hbasemodel.MasterReady {
 		m.Step = tasks[at].Status
-		m.Advancing = i.before != nil && i.before.Step != m.Step
+		m.Advancing = i.previous != nil && i.previous.Step != m.Step
 	} else if took := tasks[at].Completed - i.since.UnixMilli(); took > 0 {
 		m.Readiness.AfterMs, m.Readiness.AtMost = took, false
 	}
 }
 
-// transitions returns the regions in transition, the oldest first. One that fails to open again and again changes its
-// state each time, so it counts from when it was first seen.
-func (i *interview) transitions(now time.Time, reported []hbaserpc.Transition) (all []hbasemodel.ProbedRegion) {
+// transitions returns the regions in transition, the oldest first. A region that repeatedly fails to open changes its
+// state each time, so its age counts from when it was first seen.
+func (i *masterQuery) transitions(now time.Time, reported []hbaserpc.Transition) (all []hbasemodel.ProbedRegion) {
 	began := map[string]time.Time{}
-	if i.before != nil {
-		for _, r := range i.before.Transitions {
+	if i.previous != nil {
+		for _, r := range i.previous.Transitions {
 			// An open one only waited for its turn, and a closed one may belong to a table that was disabled.
 			if r.State != payload.RegionOpen.String() && r.State != payload.RegionClosed.String() {
 				began[r.Encoded] = r.Since
@@ -224,8 +229,8 @@ func (p *Prober) liveServers(parent string) map[payload.ServerName]time.Time {
 	return since
 }
 
-// compare notes where the master's live servers differ from those that had a znode when it was asked.
-func (i *interview) compare(
+// compareServers notes where the master's live servers differ from those that had a znode when it was asked.
+func (i *masterQuery) compareServers(
 	m *hbasemodel.MasterProbe, listed map[payload.ServerName]time.Time, live []payload.ServerName,
 ) {
 	settled := m.At.Add(-registrationDelay)
@@ -252,9 +257,10 @@ func (i *interview) compare(
 	slices.SortFunc(m.Unlisted, compareNames)
 }
 
-// cleared returns the departed region servers that an operator has removed from the master's list of dead ones. A
-// master may never list those that left before its term, so for them the earlier answer stands. status may be nil.
-func (p *Prober) cleared(
+// clearedServers returns the departed region servers that an operator has removed from the master's list of dead
+// servers. A master may never list those that left before it became active, so for them the previous result is kept.
+// status may be nil.
+func (p *Prober) clearedServers(
 	c *cluster, m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus,
 ) (all []payload.ServerName) {
 	s, err := p.o.Model.Snapshot(c.parent)
@@ -279,20 +285,20 @@ func (p *Prober) cleared(
 
 // recordMaster records the answer of the active master. status may be nil.
 func (c *cluster) recordMaster(m *hbasemodel.MasterProbe, status *hbaserpc.ClusterStatus) {
-	if !sameStage(c.master, m) {
-		c.census.masterChanged()
+	if !sameMasterState(c.master, m) {
+		c.regionCheck.masterChanged()
 	}
-	c.master, c.known, c.changed = m, nil, true
+	c.master, c.masterKnows, c.changed = m, nil, true
 	if status != nil && len(status.Servers) > 0 {
-		c.known = map[payload.ServerName]bool{}
+		c.masterKnows = map[payload.ServerName]bool{}
 		for _, s := range slices.Concat(status.Servers, status.Dead) {
-			c.known[s] = true
+			c.masterKnows[s] = true
 		}
 	}
 }
 
-// sameStage reports whether two answers are from the same master, and agree on whether it is ready.
-func sameStage(a, b *hbasemodel.MasterProbe) bool {
+// sameMasterState reports whether two results are from the same term of a master, and have the same state of readiness.
+func sameMasterState(a, b *hbasemodel.MasterProbe) bool {
 	return a != nil && b != nil && a.Epoch == b.Epoch && a.Readiness.State == b.Readiness.State
 }
 
@@ -303,16 +309,16 @@ func isAtLeast(version string, major, minor int) bool {
 	return a > major || a == major && b >= minor
 }
 
-// ask calls a method that the master may deny, and reports whether it succeeded. It never repeats a denied call,
+// tryCall calls a method that the master may deny, and reports whether it succeeded. It never repeats a denied call,
 // because each denial appears in the master's audit log. HBase wraps the exception for an unknown method.
-func (i *interview) ask(ctx context.Context, method string, in, out hbaserpc.Message) bool {
-	if i.denied[method] || i.lost || i.coprocessor != "" && !slices.Contains(safeMethods, method) {
+func (i *masterQuery) tryCall(ctx context.Context, method string, in, out hbaserpc.Message) bool {
+	if i.deniedMethods[method] || i.unresponsive || i.coprocessor != "" && !slices.Contains(safeMethods, method) {
 		return false
 	}
 	err := i.callMaster(ctx, i.name, method, in, out)
-	i.denied[method] = hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.UnsupportedMethod) ||
+	i.deniedMethods[method] = hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.UnsupportedMethod) ||
 		hbaserpc.HasClass(err, hbaserpc.DoNotRetry) && strings.Contains(err.Error(), string(hbaserpc.UnsupportedMethod))
-	i.lost = err != nil && !errors.Is(err, hbaserpc.ErrRemote)
+	i.unresponsive = err != nil && !errors.Is(err, hbaserpc.ErrRemote)
 	return err == nil
 }
 
@@ -327,16 +333,17 @@ func ownAddresses() (all []netip.Addr) {
 	return all
 }
 
-// refusesAt returns hbasemodel.MasterProbe.RefusesAt. A master listens at the address of its name, which many
-// installations put on the line for 127.0.1.1 in /etc/hosts.
-func (i *interview) refusesAt(ctx context.Context) (all []string) {
+// refusesAt detects a master on this machine that listens only on loopback, and returns
+// hbasemodel.MasterProbe.RefusesAt. A master listens at the address of its host name, which many installations map to
+// 127.0.1.1 in /etc/hosts.
+func (i *masterQuery) refusesAt(ctx context.Context) (all []string) {
 	reached, _ := netip.ParseAddrPort(i.routeTo(i.name.Address()).address)
 	if !reached.Addr().IsLoopback() || i.name.Host == "localhost" || i.name.Host == reached.Addr().String() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.deadline/10)
 	defer cancel()
-	for _, ip := range i.own() {
+	for _, ip := range i.localAddresses() {
 		c, err := i.o.RPC.Dial(ctx, "tcp", netip.AddrPortFrom(ip, i.name.Port).String())
 		if err == nil {
 			_ = c.Close() // nothing was sent

@@ -61,7 +61,7 @@ func TestMaintenanceMode(t *testing.T) {
 }
 
 // An exception is an answer, but not one that shows a server to run. The last server has no regions.
-func TestAnswered(t *testing.T) {
+func TestStoppedServerDoesNotCountAsAnswering(t *testing.T) {
 	for _, class := range []hbaserpc.Class{hbaserpc.ServerStopped, hbaserpc.ServerNotRunning} {
 		inWorld(t, "2.6.4", 3, func(w *world) {
 			w.set(w.openOrders)

@@ -19,31 +19,38 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
+// This file has the Prober's main loop.
+//
+// One goroutine, the caller of Run or Once, owns all the state, and needs no lock. Each visit or reading copies what it
+// needs, calls HBase in a goroutine of its own, and sends back a function that records the result. The main loop runs
+// these functions, and then publishes the results to the Model.
+
 const (
 	// visitInterval is the shortest time between two visits to a server.
 	visitInterval = 30 * time.Second
-	// firstVisitDelay is how long a new server is left alone. A master's second visit then comes just after the time
-	// that the doctor allows for its initialization.
+	// firstVisitDelay is the delay before the first visit to a new server. It is chosen so that a master's second visit
+	// comes just after the time that the doctor allows for its initialization.
 	firstVisitDelay = 16 * time.Second
-	// recheckDelay is the shortest time between two readings of a survey.
+	// recheckDelay is the shortest time between two readings of the region check or the write check.
 	recheckDelay = 8 * time.Second
 	// loginRetryDelay is the pause after a server has refused a login.
 	loginRetryDelay = time.Hour
-	// longestCalls is more than the calls of a visit or a reading take together, even if each one times out.
-	longestCalls = 2*readTimeout + time.Minute
+	// maxVisitTime is longer than any visit or reading, even one in which every call times out.
+	maxVisitTime = 2*readTimeout + time.Minute
 	// tickInterval is how often Run checks which servers are due.
 	tickInterval = time.Second
-	// maxServerVisits and maxMasterVisits bound the concurrent visits. They are separate, so that silent region servers
-	// do not delay the visit to the master.
+	// maxServerVisits and maxMasterVisits bound the concurrent visits. They are separate, so that unresponsive region
+	// servers do not delay the visit to the master.
 	maxServerVisits, maxMasterVisits = 128, 8
 )
 
-// pace holds the limits that differ between Run and Once.
-type pace struct {
+// timing holds the limits that differ between Run and Once.
+type timing struct {
 	// deadline bounds a call.
 	deadline time.Duration
-	// settle is how long a failure waits to be reported. A server that stops or crashes loses its znode meanwhile.
-	settle time.Duration
+	// settleDelay is the time from the start of a visit before which its failure is not reported. A server that is
+	// stopping or has crashed loses its znode in that time, and is then not reported at all.
+	settleDelay time.Duration
 }
 
 // Options of a Prober. Model is required.
@@ -69,29 +76,29 @@ type Options struct {
 type Quorum struct {
 	// Away returns why the Model is out of date, or nil.
 	Away func() error
-	// Origins returns where the connections of sessions come from, as far as that is known.
+	// Origins returns the client address of each session, as far as it is known.
 	Origins func(context.Context) map[hbasemodel.SessionID]netip.Addr
-	// Networks are where a server may be called although its connection comes from elsewhere.
+	// Networks are the networks in which a server may be called even if its session connects from another address.
 	Networks []netip.Prefix
-	// Advice says what to do about a server that may not be called.
+	// Advice is shown to the operator for a server that hquorum may not call.
 	Advice string
-	// Board is shared with the other members. It is nil if there can be no other members.
+	// Board shares the results with the other members. It is nil if there can be no other members.
 	Board Board
 }
 
-// Prober visits servers. Make it with New.
+// Prober visits servers. Create it with New. Only the goroutine of Run or Once writes its fields.
 type Prober struct {
-	o        Options
-	clusters map[string]*cluster // by parent
-	own      func() []netip.Addr // ownAddresses, unless a test replaces it
+	o              Options
+	clusters       map[string]*cluster // by parent
+	localAddresses func() []netip.Addr // ownAddresses, unless a test replaces it
 
 	// These are set while Run or Once runs.
-	pace
-	quorum           *Quorum // nil during Once
-	visits           supervisor.Group
-	masters, servers chan struct{} // hold a token for each visit under way
-	results          chan func()   // record what a visit has found
-	underWay         int
+	timing
+	quorum                   *Quorum // nil during Once
+	visits                   supervisor.Group
+	masterSlots, serverSlots chan struct{} // semaphores for the visits in flight
+	results                  chan func()   // functions that record the result of a visit or a reading
+	inFlight                 int           // visits and readings whose results have not been recorded
 }
 
 // New returns a Prober.
@@ -105,14 +112,14 @@ func New(o Options) *Prober {
 		o.RPC.Dial = new(net.Dialer).DialContext
 	}
 	return &Prober{
-		o: o, own: ownAddresses, clusters: map[string]*cluster{}, results: make(chan func()),
-		masters: make(chan struct{}, maxMasterVisits), servers: make(chan struct{}, maxServerVisits),
+		o: o, localAddresses: ownAddresses, clusters: map[string]*cluster{}, results: make(chan func()),
+		masterSlots: make(chan struct{}, maxMasterVisits), serverSlots: make(chan struct{}, maxServerVisits),
 	}
 }
 
 // begin sets up the callers. It returns the context for visits, and a function that cancels them and waits.
-func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
-	p.pace = at
+func (p *Prober) begin(ctx context.Context, at timing) (context.Context, func()) {
+	p.timing = at
 	for parent, c := range p.clusters {
 		c.caller = p.newCaller(parent)
 	}
@@ -123,18 +130,18 @@ func (p *Prober) begin(ctx context.Context, at pace) (context.Context, func()) {
 			c.close()
 		}
 		p.visits.Wait()
-		p.underWay = 0
+		p.inFlight = 0
 	}
 }
 
 // Run visits all servers periodically, until ctx ends.
 func (p *Prober) Run(ctx context.Context, q Quorum) {
 	p.quorum = &q
-	ctx, end := p.begin(ctx, pace{deadline: 10 * time.Second, settle: 6 * time.Second})
+	ctx, end := p.begin(ctx, timing{deadline: 10 * time.Second, settleDelay: 6 * time.Second})
 	defer end()
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
-	members := sharing{board: q.Board}
+	members := coordinator{board: q.Board}
 	for {
 		select {
 		case record := <-p.results:
@@ -152,8 +159,8 @@ func (p *Prober) Run(ctx context.Context, q Quorum) {
 	}
 }
 
-// step visits the servers that are due, unless another member does.
-func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
+// step starts the visits and readings that are due, unless another member is making them.
+func (p *Prober) step(ctx context.Context, now time.Time, members *coordinator) {
 	defer supervisor.Step(ctx)()
 	p.findClusters()
 	defer p.publish()
@@ -164,24 +171,24 @@ func (p *Prober) step(ctx context.Context, now time.Time, members *sharing) {
 	for _, c := range p.clusters {
 		p.findServers(c)
 		p.visitDue(ctx, c, func(t *target) bool {
-			due := now.Sub(t.since) >= firstVisitDelay && now.Sub(t.visited) >= visitInterval &&
-				!now.Before(members.mayVisit)
+			due := now.Sub(t.since) >= firstVisitDelay && now.Sub(t.lastVisitAt) >= visitInterval &&
+				!now.Before(members.visitNotBefore)
 			if due && origins()[t.session].IsValid() {
 				t.origin = origins()[t.session]
 			}
 			return due
 		})
-		p.surveyDue(ctx, c, func(s *survey) bool {
-			age := now.Sub(s.began)
-			return age >= c.surveyInterval(visitInterval) || s.doubtful && age >= c.surveyInterval(recheckDelay)
+		p.startDueChecks(ctx, c, func(s *schedule) bool {
+			age := now.Sub(s.lastStartAt)
+			return age >= c.checkInterval(visitInterval) || s.needsRecheck && age >= c.checkInterval(recheckDelay)
 		})
-		p.inspectDue(ctx, c, inspectionsPerTick, func(s *survey) bool {
-			age := now.Sub(s.began)
-			return age >= inspectionInterval || s.doubtful && age >= counterDelay
+		p.inspectDue(ctx, c, inspectionsPerTick, func(s *schedule) bool {
+			age := now.Sub(s.lastStartAt)
+			return age >= inspectionInterval || s.needsRecheck && age >= counterDelay
 		})
-		p.timeSuspects(ctx, c)
+		p.pingSlowServers(ctx, c)
 		c.findOverdue(p.deadline)
-		c.compile()
+		c.buildResults()
 	}
 	members.post(ctx, p, now)
 }
@@ -197,10 +204,10 @@ func (p *Prober) Once(ctx context.Context, timeout time.Duration, wanted Wanted)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	deadline := min(4*time.Second, timeout*2/5) // for the master, and then for the others
-	ctx, end := p.begin(ctx, pace{deadline: deadline, settle: deadline / 8})
+	ctx, end := p.begin(ctx, timing{deadline: deadline, settleDelay: deadline / 8})
 	defer end()
 	p.findClusters()
-	var surveyed []*cluster
+	var checked []*cluster
 	for _, c := range p.clusters {
 		p.findServers(c)
 		all := len(c.targets)
@@ -209,28 +216,28 @@ func (p *Prober) Once(ctx context.Context, timeout time.Duration, wanted Wanted)
 			c.active = nil
 		}
 		if len(c.targets) == all {
-			surveyed = append(surveyed, c)
+			checked = append(checked, c)
 		}
 	}
 	for more := true; more; more = p.awaitResult(ctx) {
 		for _, c := range p.clusters {
-			p.visitDue(ctx, c, func(t *target) bool { return t.visited.IsZero() })
+			p.visitDue(ctx, c, func(t *target) bool { return t.lastVisitAt.IsZero() })
 		}
 	}
-	p.surveyOnce(ctx, surveyed)
+	p.checkOnce(ctx, checked)
 	for _, c := range p.clusters {
 		for _, t := range c.targets {
-			if t.visited.IsZero() {
+			if t.lastVisitAt.IsZero() {
 				c.setFailure(t, skipped(noTimeLeft), time.Now())
 			}
 		}
-		c.compile()
+		c.buildResults()
 	}
 	p.publish()
 }
 
-// findClusters updates the Prober's clusters from the Model. It skips those that no server of HBase has used, which
-// have none to call.
+// findClusters updates the Prober's clusters from the Model. It skips the clusters that no HBase server has used,
+// because they have nothing to call.
 func (p *Prober) findClusters() {
 	var parents []string
 	for _, found := range p.o.Model.Clusters() {
@@ -258,39 +265,40 @@ func (p *Prober) findClusters() {
 // visitDue starts the visits that are due. The other servers wait for the first visit to the active master, which shows
 // whether hquorum may log in.
 func (p *Prober) visitDue(ctx context.Context, c *cluster, due func(*target) bool) {
-	if t := c.active; t != nil && !t.busy && due(t) {
-		p.launch(ctx, c, t, p.masters, p.masterVisit(c, t))
+	if t := c.active; t != nil && !t.visiting && due(t) {
+		p.launch(ctx, c, t, p.masterSlots, p.masterVisit(c, t))
 	}
-	if t := c.active; t != nil && t.visited.IsZero() && (t.busy || !c.masterTried) {
+	if t := c.active; t != nil && t.lastVisitAt.IsZero() && (t.visiting || !c.masterTried) {
 		return
 	}
 	for _, t := range c.targets {
-		if t != c.active && !t.busy && due(t) {
-			p.launch(ctx, c, t, p.servers, p.serverVisit(c, t))
+		if t != c.active && !t.visiting && due(t) {
+			p.launch(ctx, c, t, p.serverSlots, p.serverVisit(c, t))
 		}
 	}
 }
 
-// A visit calls a server that accepts connections. record runs in the Prober's goroutine, and may be nil.
+// A visit makes the calls to a server that accepts connections. It returns a function, or nil, that records the result
+// in the Prober's goroutine.
 type visit func(context.Context) (record func(), err error)
 
-// launch runs a visit in its own goroutine, as soon as it gets a token from turns.
-func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan struct{}, v visit) {
-	t.busy = true
-	p.underWay++
-	name, origin, answered, barred, brief := t.name, t.origin, t.answered, c.barred(t), c.brief(t)
+// launch runs a visit in its own goroutine, as soon as one of the slots is free.
+func (p *Prober) launch(ctx context.Context, c *cluster, t *target, slots chan struct{}, v visit) {
+	t.visiting = true
+	p.inFlight++
+	name, origin, answered, barred, brief := t.name, t.origin, t.hasAnswered, c.loginBackoff(t), c.isBriefVisit(t)
 	p.visits.Go(ctx, func() {
 		select {
-		case turns <- struct{}{}:
+		case slots <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
-		defer supervisor.Within(ctx, longestCalls)()
+		defer supervisor.Within(ctx, maxVisitTime)()
 		began, record := time.Now(), func() {}
 		var f *failure
 		idle := false
 		if !brief {
-			f = p.reach(ctx, c.caller, name, origin)
+			f = p.resolveAndConnect(ctx, c.caller, name, origin)
 		}
 		if f == nil && barred != nil {
 			f = barred
@@ -300,34 +308,35 @@ func (p *Prober) launch(ctx context.Context, c *cluster, t *target, turns chan s
 				record = found
 			}
 			idle = hbaserpc.HasClass(err, hbaserpc.ServerNotRunning, hbaserpc.ServerStopped)
-			if brief && f != nil { // a firewall also silences the open connection
-				f = cmp.Or(p.reach(ctx, c.caller, name, origin), f)
+			if brief && f != nil { // try a new connection: a firewall also blocks the open connection
+				f = cmp.Or(p.resolveAndConnect(ctx, c.caller, name, origin), f)
 			}
 		}
-		if <-turns; f != nil && f.kind != hbasemodel.FailureSkipped {
-			_ = timeouts.Sleep(ctx, time.Until(began.Add(p.settle))) // ctx is checked below
+		if <-slots; f != nil && f.kind != hbasemodel.FailureSkipped {
+			_ = timeouts.Sleep(ctx, time.Until(began.Add(p.settleDelay))) // ctx is checked below
 		}
 		p.deliver(ctx, func() {
-			t.running = !idle || t.backup // a backup master answers so while it waits
+			t.running = !idle || t.backup // a waiting backup master always responds that it is not running
 			p.finish(c, t, began, f, record)
 		})
 	})
 }
 
-// deliver passes a result to the Prober's goroutine. It drops it if ctx has ended, which may have caused a failure.
+// deliver passes a result to the Prober's goroutine. If ctx has ended, it drops the result, because the cancellation
+// may have caused a failure.
 func (p *Prober) deliver(ctx context.Context, record func()) {
 	if ctx.Err() != nil {
 		return
 	}
 	select {
-	case p.results <- func() { p.underWay--; record() }:
+	case p.results <- func() { p.inFlight--; record() }:
 	case <-ctx.Done():
 	}
 }
 
-// awaitResult records the next result. It returns false if nothing is under way, or if ctx ends.
+// awaitResult records the next result. It returns false if nothing is in flight, or if ctx ends.
 func (p *Prober) awaitResult(ctx context.Context) bool {
-	if p.underWay == 0 {
+	if p.inFlight == 0 {
 		return false
 	}
 	select {
@@ -341,30 +350,30 @@ func (p *Prober) awaitResult(ctx context.Context) bool {
 
 // finish records a visit, unless its server has left or another member has taken over.
 func (p *Prober) finish(c *cluster, t *target, began time.Time, f *failure, record func()) {
-	t.busy, t.visited = false, began
+	t.visiting, t.lastVisitAt = false, began
 	if c.targets[t.name] != t {
 		return
 	}
 	record()
-	c.census.doubtful = c.census.doubtful || f == nil && !t.answers() // it can confirm its regions now
+	c.regionCheck.needsRecheck = c.regionCheck.needsRecheck || f == nil && !t.isResponsive() // it is responsive again
 	if c.setFailure(t, f, began); f == nil {
-		t.answered, t.refusal = true, nil
+		t.hasAnswered, t.loginRefusal = true, nil
 	} else if f.pause > 0 {
-		t.refusal, t.refused = f.after(t.refusal), began
+		t.loginRefusal, t.loginRefusedAt = f.after(t.loginRefusal), began
 	}
-	if f != nil { // that says more than a delay
+	if f != nil { // a failure supersedes slow responses
 		t.delays = trend{}
 		c.setFaults(t, &t.delayFaults, nil)
 	}
 	if t != c.active {
 		return
 	}
-	if t.refusal != nil && c.refusal == nil {
-		p.o.Log.Warn().Str("cluster", c.parent).Str("reason", t.refusal.detail).
+	if t.loginRefusal != nil && c.loginRefusal == nil {
+		p.o.Log.Warn().Str("cluster", c.parent).Str("reason", t.loginRefusal.detail).
 			Msg("skipping the checks that need a login to HBase")
 	}
-	if c.masterTried = true; f == nil || t.refusal != nil {
-		c.refusal = t.refusal
+	if c.masterTried = true; f == nil || t.loginRefusal != nil {
+		c.loginRefusal = t.loginRefusal
 	}
 }
 
@@ -373,15 +382,15 @@ func (p *Prober) publish() {
 	changed := false
 	for parent, c := range p.clusters {
 		shown, _ := p.o.Model.Probes(parent) // nil if the cluster has just gone
-		if shown == c.probes && c.inventory == c.shownInventory {
+		if shown == c.probes && c.inventory == c.publishedInventory {
 			continue
 		}
 		changed = true
 		p.o.Model.SetProbes(parent, c.probes)
-		if c.inventory != nil && (shown == nil || c.inventory != c.shownInventory) {
+		if c.inventory != nil && (shown == nil || c.inventory != c.publishedInventory) {
 			p.o.Model.SetInventory(parent, *c.inventory)
 		}
-		c.shownInventory = c.inventory
+		c.publishedInventory = c.inventory
 	}
 	if changed && p.o.Changed != nil {
 		p.o.Changed()

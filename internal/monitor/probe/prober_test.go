@@ -34,7 +34,7 @@ var (
 )
 
 // Each outage is named within a minute, and goes away with its cause.
-func TestOutages(t *testing.T) {
+func TestOutagesAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		cause func(*world)
 		says  []string
@@ -123,7 +123,7 @@ func TestOutages(t *testing.T) {
 	}
 }
 
-// The normal life of a healthy cluster raises no problem.
+// The normal life of a healthy cluster causes no finding.
 func TestNoFalseAlarms(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	for name, happens := range map[string]func(*world){
@@ -180,7 +180,7 @@ func TestNoFalseAlarms(t *testing.T) {
 	}
 }
 
-func TestReadiness(t *testing.T) {
+func TestReadinessShowsHowLongInitializationTook(t *testing.T) {
 	for want, tasks := range map[string]bool{"ready after 24 s": true, "ready within 46 s": false} {
 		inWorld(t, "2.4.18", 1, func(w *world) {
 			check := func(want string) {
@@ -311,7 +311,7 @@ func TestRefusedLogin(t *testing.T) {
 	})
 }
 
-func TestInventory(t *testing.T) {
+func TestInventoryIsReadFromAnHBase3Master(t *testing.T) {
 	inWorld(t, "3.0.0", 1, func(w *world) {
 		if n := w.snapshot(0).Cluster.Counts; !n.TablesUnknown || !n.NamespacesUnknown ||
 			!n.PeersUnknown || !n.QueuesUnknown {
@@ -380,7 +380,7 @@ func TestInventory(t *testing.T) {
 }
 
 // Once calls the wanted servers immediately, at any address, and returns within its timeout.
-func TestOnce(t *testing.T) {
+func TestOnceCallsOnlyWantedServersWithinItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "2.4.18", 3, 1)
 		clear(w.origins)
@@ -399,7 +399,7 @@ func TestOnce(t *testing.T) {
 }
 
 // A server that names itself by a Kubernetes Service is called at its pod.
-func TestService(t *testing.T) {
+func TestServiceNameIsCalledAtItsPod(t *testing.T) {
 	inWorld(t, "2.4.18", 2, func(w *world) {
 		w.set(func() {
 			w.addresses["pod"], w.addresses["rs1"] = w.addresses["rs1"], netip.MustParseAddr("198.19.0.1")

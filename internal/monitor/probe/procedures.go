@@ -15,6 +15,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
+// This file lists the unfinished procedures of a master, and decides whether the master is working on an unavailable
+// region.
+
 // maxProcedures bounds the procedures that are kept.
 const maxProcedures = 100
 
@@ -23,11 +26,13 @@ var unfinishedStates = map[int32]string{
 	1: "INITIALIZING", 2: "RUNNABLE", 3: "WAITING", 4: "WAITING_TIMEOUT", 7: "FAILED",
 }
 
-// fieldPath leads to a field of a nested message. An empty path leads to the message itself, and nil to nothing.
+// fieldPath is the sequence of field numbers that leads to a field of a nested message. An empty path selects the
+// message itself, and nil selects nothing.
 type fieldPath []protowire.Number
 
-// subjects says where the messages of MasterProcedure.proto name what a procedure works on.
-var subjects = map[string]struct{ table, region, server, wal fieldPath }{
+// procedureTargets has, for each state message of MasterProcedure.proto, the fields that name what the procedure works
+// on.
+var procedureTargets = map[string]struct{ table, region, server, wal fieldPath }{
 	"RegionInfo":                         {region: fieldPath{}},
 	"RegionRemoteProcedureBaseStateData": {region: fieldPath{1}, server: fieldPath{2}},
 	"ServerCrashStateData":               {server: fieldPath{1}},
@@ -45,7 +50,7 @@ var subjects = map[string]struct{ table, region, server, wal fieldPath }{
 	"MergeTableRegionsStateData":         {table: fieldPath{2, 2}},
 }
 
-// in returns the first such field of a message, or nil.
+// in returns the first field at this path in a message, or nil.
 func (path fieldPath) in(message []byte) []byte {
 	if path == nil {
 		return nil
@@ -71,20 +76,20 @@ func lastPart(name string, separator byte) string {
 	return strings.Clone(name[:min(len(name), 200)])
 }
 
-func describe(p *pb.ListedProcedure) hbasemodel.MasterProcedure {
+func describeProcedure(p *pb.ListedProcedure) hbasemodel.MasterProcedure {
 	row := hbasemodel.MasterProcedure{
 		ID: p.GetProcId(), Class: lastPart(p.GetClassName(), '.'), State: unfinishedStates[p.GetState()],
 		Since: time.UnixMilli(min(max(int64(p.GetSubmittedTime()), 0), time.Now().UnixMilli())),
 	}
 	for _, data := range p.StateMessage {
-		at := subjects[lastPart(data.GetTypeUrl(), '.')]
-		if t := new(pb.TableName); at.table != nil && (generated{t}).Decode(at.table.in(data.Value)) == nil {
+		at := procedureTargets[lastPart(data.GetTypeUrl(), '.')]
+		if t := new(pb.TableName); at.table != nil && (protoMessage{t}).Decode(at.table.in(data.Value)) == nil {
 			row.Table = tableName(t)
 		}
 		if r := new(hbaserpc.RegionInfo); at.region != nil && r.Decode(at.region.in(data.Value)) == nil {
 			row.Table, row.Region = r.Table.String(), r.Encoded()
 		}
-		if s := new(pb.ServerName); at.server != nil && (generated{s}).Decode(at.server.in(data.Value)) == nil {
+		if s := new(pb.ServerName); at.server != nil && (protoMessage{s}).Decode(at.server.in(data.Value)) == nil {
 			row.Server = serverName(s)
 		}
 		row.WAL = cmp.Or(row.WAL, lastPart(string(at.wal.in(data.Value)), '/'))
@@ -92,8 +97,8 @@ func describe(p *pb.ListedProcedure) hbasemodel.MasterProcedure {
 	return row
 }
 
-// unfinished returns the unfinished procedures that have no parent, the oldest first.
-func unfinished(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProcedure) {
+// unfinishedProcedures returns the unfinished procedures that have no parent, the oldest first.
+func unfinishedProcedures(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProcedure) {
 	all := slices.DeleteFunc(slices.Clone(listed.Procedure), func(p *pb.ListedProcedure) bool {
 		return unfinishedStates[p.GetState()] == ""
 	})
@@ -105,9 +110,9 @@ func unfinished(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProc
 			awaited[p.GetParentId()] = cmp.Or(leaf, p)
 			continue
 		}
-		row := describe(p)
+		row := describeProcedure(p)
 		if leaf != nil {
-			row.WaitsFor = new(describe(leaf))
+			row.WaitsFor = new(describeProcedure(leaf))
 		}
 		roots = append(roots, row)
 	}
@@ -118,27 +123,28 @@ func unfinished(listed *pb.GetProceduresResponse) (roots []hbasemodel.MasterProc
 func (c *caller) mayListProcedures() bool { return c.budget.allows("GetProcedures", &hbaserpc.Empty{}) }
 
 // procedures returns the master's procedures, or nil if it does not list them.
-func (i *interview) procedures(ctx context.Context) *hbasemodel.MasterProcedures {
+func (i *masterQuery) procedures(ctx context.Context) *hbasemodel.MasterProcedures {
 	var out pb.GetProceduresResponse
 	if !i.mayListProcedures() {
 		return nil
 	}
 	began := time.Now()
-	if !i.ask(ctx, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) {
+	if !i.tryCall(ctx, "GetProcedures", &hbaserpc.Empty{}, protoMessage{&out}) {
 		if time.Since(began) >= i.deadline { // the master has just answered other calls, so the list is probably huge
 			i.budget.charge("GetProcedures", &hbaserpc.Empty{}, maxReplyBytes/2, nil)
 		}
 		return nil
 	}
-	roots := unfinished(&out)
+	roots := unfinishedProcedures(&out)
 	rows := slices.Clone(roots[:min(len(roots), maxProcedures)])
-	if i.before != nil && i.before.Procedures != nil {
-		dateSteps(rows, i.before)
+	if i.previous != nil && i.previous.Procedures != nil {
+		dateSteps(rows, i.previous)
 	}
 	return &hbasemodel.MasterProcedures{Count: len(roots), Rows: rows}
 }
 
-// dateSteps counts each awaited step from when its turn came. A procedure submits the steps for all regions at once.
+// dateSteps sets the Since of each awaited child procedure to when its parent began to wait for it. The time of
+// submission would be too early, because a procedure submits the children for all regions at once.
 func dateSteps(rows []hbasemodel.MasterProcedure, before *hbasemodel.MasterProbe) {
 	awaited := map[uint64]*hbasemodel.MasterProcedure{}
 	for _, p := range before.Procedures.Rows {
@@ -164,15 +170,15 @@ type workload struct {
 	recovering []payload.ServerName
 }
 
-// workload asks a master what it works on. It returns nil if the master does not say.
-func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workload {
+// workload asks a master what it is working on. It returns nil if the master does not list its procedures.
+func (r *regionScan) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workload {
 	var out pb.GetProceduresResponse
 	if !r.mayListProcedures() ||
-		r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, generated{&out}) != nil {
+		r.callMaster(ctx, m.Server, "GetProcedures", &hbaserpc.Empty{}, protoMessage{&out}) != nil {
 		return nil
 	}
 	w := &workload{ready: m.Readiness.State == hbasemodel.MasterReady, tables: map[string]bool{}}
-	for _, p := range unfinished(&out) {
+	for _, p := range unfinishedProcedures(&out) {
 		if p.Table == "" && p.Server.Host != "" {
 			w.recovering = append(w.recovering, p.Server)
 		} else {
@@ -182,9 +188,9 @@ func (r *roll) workload(ctx context.Context, m *hbasemodel.MasterProbe) *workloa
 	return w
 }
 
-// abandons reports whether the master does nothing for a region. A master that is not ready gets to most regions
-// later. w may be nil.
-func (w *workload) abandons(key regionKey, s suspect) bool {
+// abandons reports whether the master has no procedure that could bring a region back. A master that is not ready
+// assigns most regions later, so it abandons only the system regions that it needs to start. w may be nil.
+func (w *workload) abandons(key regionKey, s suspectRegion) bool {
 	switch {
 	case w == nil, w.tables[""], w.tables[key.table]:
 		return false

@@ -86,7 +86,7 @@ func eachVersion(t *testing.T, test func(t *testing.T, version string)) {
 	}
 }
 
-// The problem outlasts the member that has found it, and the time in which writes fail at once.
+// The finding outlasts the member that has found it, and the time in which writes fail at once.
 func TestHangLastsUntilWritesSucceed(t *testing.T) { eachVersion(t, hangAndFail) }
 
 func hangAndFail(t *testing.T, version string) {
@@ -156,7 +156,7 @@ func TestHangExplainsASilentServer(t *testing.T) {
 }
 
 // A WAL that times out frees the handlers, but that is no recovery.
-func TestOnlyANewCellEndsTrouble(t *testing.T) {
+func TestOnlyANewCellProvesRecovery(t *testing.T) {
 	const remembered = "stale " + hang + " (rs1:1 does not show"
 	for want, begun := range map[string]count{hang: steadily, remembered: func(s int) int { return min(s, 110) }} {
 		inWorld(t, "2.2.3", 2, func(w *world) {
@@ -244,12 +244,12 @@ func TestHiddenCellsAreNoFailedWrites(t *testing.T) {
 		w.set(func() { clear(w.answers) })
 		time.Sleep(time.Minute)
 		w.expectVerdict(unknownWrites)
-		time.Sleep(maxDistrust)
+		time.Sleep(maxRecoveryCheck)
 		w.expectVerdict(allWell)
 	})
 }
 
-func TestOneLookAtWrites(t *testing.T) {
+func TestOnceChecksWrites(t *testing.T) {
 	for _, c := range []struct {
 		version string
 		ended   count
@@ -258,14 +258,14 @@ func TestOneLookAtWrites(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, c.version, 2, 1)
 			w.write(c.version, traffic{steadily, c.ended, func(int) []int { return handlers(2) }})
-			w.lookOnce()
+			w.probeOnce()
 			w.expectVerdict(c.want)
 		})
 	}
 }
 
-// lookOnce does what a command with --zk does, a minute from now.
-func (w *world) lookOnce() {
+// probeOnce does what a command with --zk does, a minute from now.
+func (w *world) probeOnce() {
 	time.Sleep(time.Minute)
 	w.prober(0).Once(w.t.Context(), 10*time.Second, func(payload.ServerName, bool) bool { return true })
 }

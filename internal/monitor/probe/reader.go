@@ -12,17 +12,19 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
+// This file has all reads of users' regions. Each one first checks that it will run no foreign coprocessor.
+
 // A reader sends scans to one server. Its methods take the full name of a region, and ask for no value.
 type reader func(*hbaserpc.ScanRequest, *hbaserpc.ScanResponse) (hbaserpc.Block, error)
 
-// With these errors, a reader has not sent the scan.
+// A reader returns these errors instead of sending the scan.
 var (
 	errCoprocessor = errors.New("a read might run a coprocessor that is not HBase's own")
 	errReopened    = errors.New("the region has opened since its server's last report")
 	errUnreported  = errors.New("its coprocessors are not known yet")
 )
 
-// readers makes the readers of a cluster, which pass no foreign coprocessor. It is immutable.
+// readers creates the readers of a cluster, which run no foreign coprocessor. It is immutable.
 type readers struct {
 	*caller
 	coprocessors coprocessors
@@ -39,19 +41,19 @@ func (r readers) of(ctx context.Context, server payload.ServerName, timeout time
 		if err := r.check(ctx, server, in.Region.Name); err != nil {
 			return nil, err
 		}
-		return r.patient.Call(ctx, server.Address(), hbaserpc.ClientService, "Scan", in, nil, out)
+		return r.slowRPC.Call(ctx, server.Address(), hbaserpc.ClientService, "Scan", in, nil, out)
 	}
 }
 
 // check returns why a region must not be read now, or nil.
 func (r readers) check(ctx context.Context, server payload.ServerName, region []byte) error {
-	since, reported := r.coprocessors.reported[server]
+	since, reported := r.coprocessors.reportedAt[server]
 	switch {
-	case r.coprocessors.none:
+	case r.coprocessors.goServers:
 		return nil
-	case r.coprocessors.on(tableOf(region)) != "":
+	case r.coprocessors.foreignOn(tableOf(region)) != "":
 		return errCoprocessor
-	case !reported || !r.coprocessors.cover(r.meta):
+	case !reported || !r.coprocessors.coversMeta(r.meta):
 		return errUnreported
 	}
 	// The time range excludes all older files, so this usually needs no HDFS.
@@ -60,7 +62,7 @@ func (r readers) check(ctx context.Context, server payload.ServerName, region []
 		TimeRange: &hbaserpc.TimeRange{From: since, To: math.MaxInt64}, ExistenceOnly: true, BypassCache: true,
 	}}
 	var out hbaserpc.GetResponse
-	_, err := r.patient.Call(ctx, r.meta.Server.Address(), hbaserpc.ClientService, "Get", in, nil, &out)
+	_, err := r.slowRPC.Call(ctx, r.meta.Server.Address(), hbaserpc.ClientService, "Get", in, nil, &out)
 	if err != nil {
 		return fmt.Errorf("%w, because hbase:meta cannot be read", errUnreported) // err is not the region's failure
 	}
@@ -70,12 +72,12 @@ func (r readers) check(ctx context.Context, server payload.ServerName, region []
 	return nil
 }
 
-// refusing returns a reader that fails without a call.
-func refusing(err error) reader {
+// failingReader returns a reader that fails without a call.
+func failingReader(err error) reader {
 	return func(*hbaserpc.ScanRequest, *hbaserpc.ScanResponse) (hbaserpc.Block, error) { return nil, err }
 }
 
-// scanOnce returns a request that opens a scanner, reads at most so many rows, and closes it.
+// scanOnce returns a request that opens a scanner, reads at most the given number of rows, and closes the scanner.
 func scanOnce(region string, scan *hbaserpc.Scan, rows uint32) *hbaserpc.ScanRequest {
 	return &hbaserpc.ScanRequest{
 		Region: &hbaserpc.RegionSpecifier{Name: []byte(region)}, Scan: scan, NumberOfRows: &rows, CloseScanner: true,
@@ -83,8 +85,8 @@ func scanOnce(region string, scan *hbaserpc.Scan, rows uint32) *hbaserpc.ScanReq
 	}
 }
 
-// try opens a scanner on a region, and closes it. The server reads the first block of each file, but no row.
-func (r reader) try(region string) error {
+// openScanner opens a scanner on a region, and closes it. The server reads the first block of each file, but no row.
+func (r reader) openScanner(region string) error {
 	_, err := r(scanOnce(region, &hbaserpc.Scan{BypassCache: true}, 0), &hbaserpc.ScanResponse{})
 	return err
 }

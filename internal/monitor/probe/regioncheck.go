@@ -12,65 +12,71 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// These bound what the members share. The counts are always complete.
+// This file has the region check, which produces the hbasemodel.Census: the number of regions in each state, and the
+// regions that are not served.
+//
+// Each reading is a regionScan. A region that one scan finds unavailable is only a suspect, because it may just be
+// moving. It is reported when the next scan finds it unavailable too.
+
+// These limits bound the lists that the members share with each other. The counts are always complete.
 const maxGroups, maxNames, maxStrays = 2_000, 10, 10_000
 
-// census is the survey of the regions.
-type census struct {
-	survey
+// regionCheck is the state of the region check for one cluster. It belongs to the Prober's goroutine.
+type regionCheck struct {
+	schedule
 	rows     int   // of hbase:meta, at the last complete reading
 	metaZxid int64 // of the location of hbase:meta that the last reading has used
-	suspects map[regionKey]suspect
-	// open and tables are from the last complete reading. tables are the enabled ones.
+	suspects map[regionKey]suspectRegion
+	// open and tables are from the last complete reading. tables has only the enabled tables.
 	open   map[payload.ServerName][]openRegion
 	tables []string
-	// scanned means that the last complete reading has read hbase:meta.
-	scanned bool
-	// well means that the last reading covered all tables, and confirmed no suspect.
-	well bool
+	// scannedMeta means that the last complete reading has read hbase:meta.
+	scannedMeta bool
+	// allServed means that the last reading covered all tables, and confirmed no suspect as unavailable.
+	allServed bool
 
 	// The results are immutable.
-	result *hbasemodel.Census
-	strays []hbasemodel.ProbedRegion
-	unread string
+	result       *hbasemodel.Census
+	strays       []hbasemodel.ProbedRegion
+	unreadReason string
 }
 
-// regionKey identifies a region by its encoded name, or a hole by its rows.
+// regionKey identifies a region by its encoded name, or a hole in a table by its range of rows.
 type regionKey struct{ table, name string }
 
-// suspect is a region that one reading has found unavailable.
-type suspect struct {
+// suspectRegion is a region that one reading has found unavailable.
+type suspectRegion struct {
 	fault  hbasemodel.RegionFault
 	server payload.ServerName
 	state  string // of a region on a dead server
 	since  time.Time
 }
 
-// censusReading returns the next reading of the regions, or nil if there cannot be one yet.
-func (p *Prober) censusReading(c *cluster) reading {
+// regionReading returns the next reading of the regions, or nil if there cannot be one yet.
+func (p *Prober) regionReading(c *cluster) reading {
 	meta := p.meta(c)
 	if meta == nil { // a later start of HBase must not inherit the suspects
-		c.census, c.changed = census{}, c.changed || c.census.result != nil
+		c.regionCheck, c.changed = regionCheck{}, c.changed || c.regionCheck.result != nil
 		return nil
 	}
-	if !c.coprocessors.cover(meta) && c.writes.busy && time.Since(c.writes.began) < p.deadline/2 {
-		return nil // the reports that are under way may allow a scan
+	if !c.coprocessors.coversMeta(meta) && c.writes.busy && time.Since(c.writes.lastStartAt) < p.deadline/2 {
+		return nil // wait for the servers' reports in flight, which may allow a scan of hbase:meta
 	}
-	r := &roll{
-		Prober: p, caller: c.caller, parent: c.parent, meta: meta, scan: c.coprocessors.allowMeta(meta),
-		callable: c.those((*target).answers),
+	r := &regionScan{
+		Prober: p, caller: c.caller, parent: c.parent, meta: meta, mayScanMeta: c.coprocessors.allowMeta(meta),
+		callable: c.serversWhere((*target).isResponsive),
 	}
 	if c.masterAnswers() {
 		r.master = c.master.Server
 	}
-	if t := c.targets[meta.Server]; t != nil && t.visited.IsZero() {
+	if t := c.targets[meta.Server]; t != nil && t.lastVisitAt.IsZero() {
 		return nil
-	} else if t != nil && t.failure != nil && !t.silent() {
-		r.unread = "the server of hbase:meta cannot be called: " + t.failure.Detail
+	} else if t != nil && t.failure != nil && !t.isSilent() {
+		r.unreadReason = "the server of hbase:meta cannot be called: " + t.failure.Detail
 	}
 	// A master lists region servers only after it has loaded its procedures, and scheduled those for dead servers.
 	master := c.master
-	ask := len(c.census.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.known != nil
+	ask := len(c.regionCheck.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.masterKnows != nil
 	return func(ctx context.Context) func() {
 		var work *workload
 		if ask {
@@ -78,10 +84,10 @@ func (p *Prober) censusReading(c *cluster) reading {
 		}
 		r.read(ctx)
 		return func() {
-			if !sameStage(master, c.master) {
+			if !sameMasterState(master, c.master) {
 				work = nil
 			}
-			c.recordCensus(r, work)
+			c.recordRegionScan(r, work)
 		}
 	}
 }
@@ -100,27 +106,30 @@ func (p *Prober) meta(c *cluster) *hbasemodel.MetaLocation {
 	return nil
 }
 
-// metaReopened reports whether hbase:meta has opened since the last reading, and the next one may begin early. Until
-// then, the census contradicts the znodes.
+// metaReopened reports whether hbase:meta has opened since the last reading, so that the next one should begin early.
+// Until that reading, the published result contradicts the znodes.
 func (p *Prober) metaReopened(c *cluster) bool {
-	if c.census.metaZxid == 0 || time.Since(c.census.began) < c.surveyInterval(time.Second) {
+	if c.regionCheck.metaZxid == 0 || time.Since(c.regionCheck.lastStartAt) < c.checkInterval(time.Second) {
 		return false
 	}
 	meta := p.meta(c)
-	return meta != nil && serverstate.Serves(meta) && meta.Origin.Mzxid != c.census.metaZxid
+	return meta != nil && serverstate.Serves(meta) && meta.Origin.Mzxid != c.regionCheck.metaZxid
 }
 
-// recordCensus compares a reading with the one before. work is what the master did between the two, or nil.
-func (c *cluster) recordCensus(r *roll, work *workload) {
-	s := &c.census
+// recordRegionScan compares a scan with the previous one, and updates the results. work is what the master was working
+// on between the two, or nil.
+func (c *cluster) recordRegionScan(r *regionScan, work *workload) {
+	s := &c.regionCheck
 	s.rows, s.metaZxid = cmp.Or(r.rows, s.rows), r.meta.Origin.Mzxid
-	result := &hbasemodel.Census{At: s.began, Expires: time.Now().Add(c.surveyInterval(visitInterval) + visitInterval)}
+	result := &hbasemodel.Census{
+		At: s.lastStartAt, Expires: time.Now().Add(c.checkInterval(visitInterval) + visitInterval),
+	}
 	var confirmed []regionKey
 	// A new suspect has probably just begun to move, but only if a recent reading has found all regions open.
-	wasWell := s.well && s.began.Before(s.result.Expires)
+	wasWell := s.allServed && s.lastStartAt.Before(s.result.Expires)
 	for key, now := range r.suspects {
 		was, twice := s.suspects[key]
-		if now.since = s.began; twice {
+		if now.since = s.lastStartAt; twice {
 			now.since, confirmed = was.since, append(confirmed, key)
 		} else if since := s.reportedSince(key.table, now.fault); !since.IsZero() {
 			now.since, confirmed = since, append(confirmed, key)
@@ -128,45 +137,47 @@ func (c *cluster) recordCensus(r *roll, work *workload) {
 			result.Unconfirmed = "some regions were not open, and have not been checked again yet"
 		}
 		r.suspects[key] = now
-		s.doubtful = s.doubtful || s.began.Sub(now.since) < 2*visitInterval
+		s.needsRecheck = s.needsRecheck || s.lastStartAt.Sub(now.since) < 2*visitInterval
 	}
-	result.Unconfirmed = cmp.Or(s.gap(r), result.Unconfirmed)
-	s.well = r.unread == "" && r.turning == "" && len(confirmed) == 0
+	result.Unconfirmed = cmp.Or(s.describeGap(r), result.Unconfirmed)
+	s.allServed = r.unreadReason == "" && r.changingTable == "" && len(confirmed) == 0
 	slices.SortFunc(confirmed, func(a, b regionKey) int {
 		return cmp.Or(r.suspects[a].since.Compare(r.suspects[b].since), cmp.Compare(a.table, b.table),
 			cmp.Compare(a.name, b.name))
 	})
-	if r.unread == "" {
+	if r.unreadReason == "" {
 		result.Counts, result.Servers = r.count(confirmed)
-		s.open, s.tables, s.scanned = r.open, r.tables, r.scan
+		s.open, s.tables, s.scannedMeta = r.open, r.tables, r.mayScanMeta
 	}
-	result.Unavailable, s.strays = group(confirmed, r.suspects, func(key regionKey) bool {
+	result.Unavailable, s.strays = groupRegions(confirmed, r.suspects, func(key regionKey) bool {
 		// While HDFS hangs, a master cannot store the procedure for a dead server, and so does not list it.
 		now := r.suspects[key]
-		noticed := now.fault == hbasemodel.RegionOnDeadServer && (c.known == nil || c.known[now.server])
+		noticed := now.fault == hbasemodel.RegionOnDeadServer && (c.masterKnows == nil || c.masterKnows[now.server])
 		return s.suspects[key] == now && !noticed && work.abandons(key, now)
 	})
-	s.result, s.suspects, s.unread, c.changed = result, r.suspects, r.unread, true
+	s.result, s.suspects, s.unreadReason, c.changed = result, r.suspects, r.unreadReason, true
 }
 
-// gap says what a reading has left out, if anything. It asks for another reading if that may soon have changed.
-func (s *census) gap(r *roll) string {
+// describeGap describes what a scan could not check, or returns "". It requests an early recheck if the gap may close
+// soon.
+func (s *regionCheck) describeGap(r *regionScan) string {
 	switch {
-	case len(r.unheard) > 0:
-		first := slices.MinFunc(r.unheard, compareNames)
-		s.doubtful = s.doubtful || r.callable[first]
+	case len(r.unconfirmedServers) > 0:
+		first := slices.MinFunc(r.unconfirmedServers, compareNames)
+		s.needsRecheck = s.needsRecheck || r.callable[first]
 		return first.Address() + " has not confirmed its regions"
-	case r.incomplete != "":
-		return "hbase:meta has an incomplete row for table " + r.incomplete
-	case r.turning != "":
-		s.doubtful = s.doubtful || s.well
-		return "table " + r.turning + " is being enabled or disabled"
+	case r.incompleteTable != "":
+		return "hbase:meta has an incomplete row for table " + r.incompleteTable
+	case r.changingTable != "":
+		s.needsRecheck = s.needsRecheck || s.allServed
+		return "table " + r.changingTable + " is being enabled or disabled"
 	}
 	return ""
 }
 
-// reportedSince returns since when the member that led before this one has reported a fault of a table, or zero.
-func (s *census) reportedSince(table string, fault hbasemodel.RegionFault) time.Time {
+// reportedSince returns since when a table has had a fault, according to the member that ran the checks before this
+// one. It returns zero if that member reported no such fault, or if this one has made a reading since.
+func (s *regionCheck) reportedSince(table string, fault hbasemodel.RegionFault) time.Time {
 	if s.suspects == nil && s.result != nil {
 		for _, g := range s.result.Unavailable {
 			if g.Table == table && g.Fault == fault {
@@ -177,9 +188,10 @@ func (s *census) reportedSince(table string, fault hbasemodel.RegionFault) time.
 	return time.Time{}
 }
 
-// group sums up regions, which are sorted by age.
-func group(
-	keys []regionKey, suspects map[regionKey]suspect, abandoned func(regionKey) bool,
+// groupRegions groups unavailable regions by table and fault. keys must be sorted by age. strays are the regions on
+// dead servers that the master is not recovering.
+func groupRegions(
+	keys []regionKey, suspects map[regionKey]suspectRegion, abandoned func(regionKey) bool,
 ) (groups []hbasemodel.RegionGroup, strays []hbasemodel.ProbedRegion) {
 	type kind struct {
 		table     string
@@ -209,8 +221,8 @@ func group(
 	return groups[:min(len(groups), maxGroups)], strays
 }
 
-// masterChanged withdraws the claim that regions are abandoned, which rested on the answer of another master.
-func (s *census) masterChanged() {
+// masterChanged clears the Abandoned flags, because they were based on the procedures of another master.
+func (s *regionCheck) masterChanged() {
 	if s.result == nil {
 		return
 	}
@@ -219,11 +231,11 @@ func (s *census) masterChanged() {
 	for i := range result.Unavailable {
 		result.Unavailable[i].Abandoned = false
 	}
-	s.result, s.strays, s.doubtful = &result, nil, true
+	s.result, s.strays, s.needsRecheck = &result, nil, true
 }
 
 // count returns the regions by state, and the open ones by server. confirmed are the suspects that were seen twice.
-func (r *roll) count(confirmed []regionKey) (n hbasemodel.RegionCounts, servers map[string]int) {
+func (r *regionScan) count(confirmed []regionKey) (n hbasemodel.RegionCounts, servers map[string]int) {
 	servers = make(map[string]int, len(r.open))
 	for server, regions := range r.open {
 		n.Open += len(regions)

@@ -35,7 +35,7 @@ func recovery() []*pb.ListedProcedure {
 		}
 	}
 	return []*pb.ListedProcedure{
-		listed(1, nil, "ServerCrashProcedure", "ServerCrashStateData", generated{wireName(dead)}.Append(nil)),
+		listed(1, nil, "ServerCrashProcedure", "ServerCrashStateData", protoMessage{wireName(dead)}.Append(nil)),
 		listed(2, new(uint64(1)), "SplitWALProcedure", "SplitWALData", []byte("/WALs/gone/w.1")),
 	}
 }
@@ -50,7 +50,7 @@ func (w *world) openOrders() {
 	}
 }
 
-func TestCensus(t *testing.T) {
+func TestRegionCheckReportsEachKindOfUnavailableRegion(t *testing.T) {
 	const offline, missing = "1 region of table orders is offline", "1 region of table orders is missing"
 	second := fmt.Sprintf("%032x", 2)
 	for name, c := range map[string]struct {
@@ -140,7 +140,7 @@ func TestMissingEvidence(t *testing.T) {
 	}
 }
 
-func TestCensusFollowsMeta(t *testing.T) {
+func TestRegionCheckFollowsMeta(t *testing.T) {
 	inWorld(t, "2.5.0", 1, func(w *world) {
 		move := func(state payload.RegionState) *hbasemodel.Census {
 			w.quorum.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: w.servers[0], State: state}, 0)
@@ -161,7 +161,7 @@ func TestCensusFollowsMeta(t *testing.T) {
 	})
 }
 
-func TestShutdownEndsTheCensus(t *testing.T) {
+func TestShutdownEndsTheRegionCheck(t *testing.T) {
 	inWorld(t, "2.5.0", 1, func(w *world) {
 		w.quorum.Delete("/hbase/rs/" + w.servers[0].String())
 		time.Sleep(time.Minute)

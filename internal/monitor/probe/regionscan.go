@@ -19,73 +19,77 @@ import (
 	"github.com/hquorum/hquorum/locate"
 )
 
+// This file makes one reading of the region check. It lists all regions, normally from hbase:meta, looks for holes and
+// overlaps, and then asks each server to confirm that it serves its regions.
+
 // maxMetaRows and maxMetaTime bound one reading of hbase:meta.
 const maxMetaRows, maxMetaTime = 1_000_000, 2 * time.Minute
 
 var metaKey = regionKey{locate.MetaTable.String(), hbaserpc.MetaInfo.Encoded()}
 
-// roll is one reading of all regions.
-type roll struct {
+// regionScan is one reading of all regions. Its goroutine owns it until the result is delivered.
+type regionScan struct {
 	*Prober
 	*caller
 	parent   string
 	meta     *hbasemodel.MetaLocation
 	callable map[payload.ServerName]bool
-	// scan means that hbase:meta may be read. master is the zero value unless the active master answers.
-	scan   bool
-	master payload.ServerName
+	// mayScanMeta means that reading hbase:meta runs no foreign coprocessor. master is the zero value unless the active
+	// master is responsive.
+	mayScanMeta bool
+	master      payload.ServerName
 
-	// unread says why hbase:meta could not be read.
-	unread   string
-	rows     int
-	tables   []string
-	open     map[payload.ServerName][]openRegion
-	suspects map[regionKey]suspect
-	// turning is a table that is being enabled or disabled, or "". Its regions are not checked.
-	turning string
-	// incomplete is a table of which a row names a server without its start code, or "".
-	incomplete string
-	// unheard are the servers that have not confirmed their regions.
-	unheard []payload.ServerName
+	// unreadReason says why hbase:meta could not be read.
+	unreadReason string
+	rows         int
+	tables       []string
+	open         map[payload.ServerName][]openRegion
+	suspects     map[regionKey]suspectRegion
+	// changingTable is a table that is being enabled or disabled, or "". Its regions are not checked.
+	changingTable string
+	// incompleteTable is a table with a row in hbase:meta that names a server without its start code, or "".
+	incompleteTable string
+	// unconfirmedServers are the servers that have not confirmed their regions.
+	unconfirmedServers []payload.ServerName
 }
 
-// openRegion has the full name of a region, because the calls of clients do not accept the encoded one.
+// openRegion includes the full name of a region, because client RPCs do not accept the encoded name.
 type openRegion struct {
 	key  regionKey
 	full []byte
 }
 
 // read sorts all regions into open ones and suspects.
-func (r *roll) read(ctx context.Context) {
-	r.open, r.suspects = map[payload.ServerName][]openRegion{}, map[regionKey]suspect{}
-	r.place(metaKey, hbaserpc.MetaRegion.Name, r.meta.State.String(), r.meta.Server, r.meta.ServerLives)
+func (r *regionScan) read(ctx context.Context) {
+	r.open, r.suspects = map[payload.ServerName][]openRegion{}, map[regionKey]suspectRegion{}
+	r.classify(metaKey, hbaserpc.MetaRegion.Name, r.meta.State.String(), r.meta.Server, r.meta.ServerLives)
 	if len(r.suspects) > 0 {
-		r.unread = "hbase:meta is not open"
+		r.unreadReason = "hbase:meta is not open"
 	}
-	if r.unread != "" {
+	if r.unreadReason != "" {
 		return
 	}
 	list, hole := r.readMeta, hbasemodel.RegionMissing
-	if !r.scan {
+	if !r.mayScanMeta {
 		list, hole = r.askForRegions, hbasemodel.RegionNotOpen
 	}
 	tables := list(ctx)
 	live := r.liveServers(r.parent)
 	r.tables = slices.AppendSeq([]string{metaKey.table}, maps.Keys(tables))
 	for table, regions := range tables {
-		r.checkChain(table, regions, hole)
+		r.checkCoverage(table, regions, hole)
 		for _, region := range regions {
 			_, lives := live[region.Server]
-			r.place(regionKey{table, region.Encoded}, region.Name, region.State, region.Server, lives)
+			r.classify(regionKey{table, region.Encoded}, region.Name, region.State, region.Server, lives)
 		}
 	}
-	if r.unread == "" {
+	if r.unreadReason == "" {
 		r.callServers(ctx)
 	}
 }
 
 // readMeta returns the regions of the enabled tables, each in the order of their rows. If it fails, it sets r.unread.
-func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
+func (r *regionScan) readMeta(ctx context.Context) map[string][]*locate.Region {
 	ctx, cancel := context.WithTimeout(ctx, maxMetaTime)
 	defer cancel()
 	regions, more, err := locate.Sweep(ctx, r.rpc, r.meta.Server, nil, maxMetaRows)
@@ -95,16 +99,16 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 	}
 	switch {
 	case more != nil, ctx.Err() != nil:
-		r.unread, r.rows = "hbase:meta is too large to be read", maxMetaRows
+		r.unreadReason, r.rows = "hbase:meta is too large to be read", maxMetaRows
 	case hbaserpc.HasClass(err, hbaserpc.NoSuchFamily):
-		r.unread = "this needs HBase 2 or later"
+		r.unreadReason = "this needs HBase 2 or later"
 	case err != nil:
-		r.unread = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
+		r.unreadReason = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
 		if f := r.failureOf(err, true); f == nil || f.kind != hbasemodel.FailureSkipped {
-			r.suspects[metaKey] = suspect{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
+			r.suspects[metaKey] = suspectRegion{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
 		}
 	}
-	if r.unread != "" {
+	if r.unreadReason != "" {
 		return nil
 	}
 	r.rows = len(regions)
@@ -116,7 +120,7 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 	}
 	for table, state := range states {
 		if state == payload.TableEnabling || state == payload.TableDisabling {
-			r.turning = max(r.turning, table)
+			r.changingTable = max(r.changingTable, table)
 		}
 		if state != payload.TableEnabled || table == metaKey.table {
 			delete(tables, table)
@@ -128,7 +132,7 @@ func (r *roll) readMeta(ctx context.Context) map[string][]*locate.Region {
 }
 
 // tableStates returns the states of the tables that have one in hbase:meta.
-func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, error) {
+func (r *regionScan) tableStates(ctx context.Context) (map[string]payload.TableState, error) {
 	const atOnce = 1_000
 	in := &hbaserpc.ScanRequest{
 		Region: &hbaserpc.MetaRegion, NumberOfRows: new(uint32(atOnce)), Heartbeats: true,
@@ -138,7 +142,7 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 	err := hbaseclient.EachRow(ctx, r.rpc, r.meta.Server, in, func(cells []hbaserpc.Cell) bool {
 		for _, c := range cells {
 			state := new(pb.TableState)
-			if string(c.Qualifier) == "state" && (generated{state}).Decode(c.Value) == nil {
+			if string(c.Qualifier) == "state" && (protoMessage{state}).Decode(c.Value) == nil {
 				states[string(c.Row)] = payload.TableState(state.GetState())
 			}
 		}
@@ -147,10 +151,10 @@ func (r *roll) tableStates(ctx context.Context) (map[string]payload.TableState, 
 	return states, err
 }
 
-// checkChain finds the holes and overlaps between the regions of a table. A hole has the given fault.
-func (r *roll) checkChain(table string, regions []*locate.Region, fault hbasemodel.RegionFault) {
+// checkCoverage finds the holes and overlaps between the regions of a table. It records holes with the given fault.
+func (r *regionScan) checkCoverage(table string, regions []*locate.Region, fault hbasemodel.RegionFault) {
 	hole := func(from, to []byte) {
-		r.suspects[regionKey{table, rowRange(from, to)}] = suspect{fault: fault}
+		r.suspects[regionKey{table, rowRange(from, to)}] = suspectRegion{fault: fault}
 	}
 	// The regions so far cover the rows up to end, or all rows if complete is set.
 	var end []byte
@@ -158,8 +162,8 @@ func (r *roll) checkChain(table string, regions []*locate.Region, fault hbasemod
 	for _, region := range regions {
 		switch order := bytes.Compare(region.Start, end); {
 		case complete || order < 0:
-			r.suspects[regionKey{table, last}] = suspect{fault: hbasemodel.RegionOverlapping}
-			r.suspects[regionKey{table, region.Encoded}] = suspect{fault: hbasemodel.RegionOverlapping}
+			r.suspects[regionKey{table, last}] = suspectRegion{fault: hbasemodel.RegionOverlapping}
+			r.suspects[regionKey{table, region.Encoded}] = suspectRegion{fault: hbasemodel.RegionOverlapping}
 		case order > 0:
 			hole(end, region.Start)
 		}
@@ -184,8 +188,8 @@ func rowRange(from, to []byte) string {
 	return fmt.Sprintf("the rows from %+.60q to %+.60q", from, to)
 }
 
-// place adds a region to the open ones or to the suspects, unless it is a suspect already.
-func (r *roll) place(key regionKey, full []byte, state string, server payload.ServerName, lives bool) {
+// classify adds a region to the open ones or to the suspects, unless it is a suspect already.
+func (r *regionScan) classify(key regionKey, full []byte, state string, server payload.ServerName, lives bool) {
 	if _, known := r.suspects[key]; known {
 		return
 	}
@@ -193,41 +197,41 @@ func (r *roll) place(key regionKey, full []byte, state string, server payload.Se
 	case open && lives:
 		r.open[server] = append(r.open[server], openRegion{key, full})
 	case open && server.StartCode == payload.NoStartCode:
-		r.incomplete = max(r.incomplete, key.table)
+		r.incompleteTable = max(r.incompleteTable, key.table)
 	case open && server.Host != "":
-		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: "OPEN"}
+		r.suspects[key] = suspectRegion{fault: hbasemodel.RegionOnDeadServer, server: server, state: "OPEN"}
 	case (state == "CLOSING" || state == "FAILED_CLOSE") && !lives && server.StartCode > 0: // it may not have flushed
-		r.suspects[key] = suspect{fault: hbasemodel.RegionOnDeadServer, server: server, state: state}
+		r.suspects[key] = suspectRegion{fault: hbasemodel.RegionOnDeadServer, server: server, state: state}
 	case state == "OPENING" || state == "CLOSING":
-		r.suspects[key] = suspect{fault: hbasemodel.RegionInTransition}
+		r.suspects[key] = suspectRegion{fault: hbasemodel.RegionInTransition}
 	default:
-		r.suspects[key] = suspect{fault: hbasemodel.RegionClosed}
+		r.suspects[key] = suspectRegion{fault: hbasemodel.RegionClosed}
 	}
 }
 
-// callServers asks each server for its regions, and moves those that it denies to the suspects.
-func (r *roll) callServers(ctx context.Context) {
+// callServers asks each server to confirm its regions, and moves those that it does not serve to the suspects.
+func (r *regionScan) callServers(ctx context.Context) {
 	servers := slices.Collect(maps.Keys(r.open))
 	denied := make([]map[regionKey]bool, len(servers))
-	r.inTurns(ctx, len(servers), func(i int) {
+	r.forEachServer(ctx, len(servers), func(i int) {
 		if r.callable[servers[i]] {
-			denied[i] = r.denied(ctx, servers[i])
+			denied[i] = r.unservedRegions(ctx, servers[i])
 		}
 	})
 	for i, server := range servers {
 		if denied[i] == nil {
-			r.unheard = append(r.unheard, server)
+			r.unconfirmedServers = append(r.unconfirmedServers, server)
 		}
 		for key := range denied[i] {
-			r.suspects[key] = suspect{fault: hbasemodel.RegionNotServed, server: server}
+			r.suspects[key] = suspectRegion{fault: hbasemodel.RegionNotServed, server: server}
 		}
 		r.open[server] = slices.DeleteFunc(r.open[server], func(o openRegion) bool { return denied[i][o.key] })
 	}
 }
 
-// denied sends a server an empty batch for each of its regions, and returns those that it does not serve. It returns
-// nil if the server does not say.
-func (r *roll) denied(ctx context.Context, server payload.ServerName) map[regionKey]bool {
+// unservedRegions sends a server an empty batch for each of its regions, and returns those that it does not serve. It
+// returns nil if the call fails for another reason.
+func (r *regionScan) unservedRegions(ctx context.Context, server payload.ServerName) map[regionKey]bool {
 	open, out := r.open[server], &hbaserpc.MultiResponse{}
 	err := r.callServer(ctx, server, "Multi", emptyBatch(open), out)
 	all, denied := hbaserpc.Elsewhere(err), map[regionKey]bool{}
@@ -246,18 +250,18 @@ func (r *roll) denied(ctx context.Context, server payload.ServerName) map[region
 // statusRegionCounts is the option TABLE_TO_REGIONS_COUNT, which HBase has from 2.2 on.
 const statusRegionCounts hbaserpc.StatusOption = 11
 
-// askForRegions stands in for readMeta where hbase:meta must not be read. The master names the enabled tables, and the
+// askForRegions replaces readMeta when hbase:meta must not be read. The master lists the enabled tables, and the
 // servers list their open regions. That shows which rows are offline, but not why.
-func (r *roll) askForRegions(ctx context.Context) map[string][]*locate.Region {
+func (r *regionScan) askForRegions(ctx context.Context) map[string][]*locate.Region {
 	tables := r.enabledTables(ctx)
 	if len(tables) == 0 {
-		r.unread = "no master reports the coprocessors and the tables"
+		r.unreadReason = "no master reports the coprocessors and the tables"
 		return nil
 	}
 	delete(tables, metaKey.table)
 	servers := slices.SortedFunc(maps.Keys(r.liveServers(r.parent)), compareNames)
 	lists := make([]*hbaserpc.GetOnlineRegionResponse, len(servers))
-	r.inTurns(ctx, len(servers), func(i int) {
+	r.forEachServer(ctx, len(servers), func(i int) {
 		if !r.callable[servers[i]] {
 			return
 		}
@@ -269,7 +273,7 @@ func (r *roll) askForRegions(ctx context.Context) map[string][]*locate.Region {
 	})
 	for i, list := range lists {
 		if list == nil {
-			r.unread, r.unheard = servers[i].Address()+" has not listed its regions", servers[i:i+1]
+			r.unreadReason, r.unconfirmedServers = servers[i].Address()+" has not listed its regions", servers[i:i+1]
 			return nil
 		}
 		r.rows += len(list.Regions)
@@ -287,11 +291,11 @@ func (r *roll) askForRegions(ctx context.Context) map[string][]*locate.Region {
 	return tables
 }
 
-// enabledTables returns the enabled tables without their regions. It returns nil if the master does not name them.
-func (r *roll) enabledTables(ctx context.Context) map[string][]*locate.Region {
+// enabledTables returns the enabled tables without their regions. It returns nil if the master does not list them.
+func (r *regionScan) enabledTables(ctx context.Context) map[string][]*locate.Region {
 	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{statusRegionCounts}}
 	var out pb.ClusterWork
-	if r.master.Host == "" || r.callMaster(ctx, r.master, "GetClusterStatus", in, generated{&out}) != nil {
+	if r.master.Host == "" || r.callMaster(ctx, r.master, "GetClusterStatus", in, protoMessage{&out}) != nil {
 		return nil
 	}
 	tables := map[string][]*locate.Region{}
@@ -303,7 +307,7 @@ func (r *roll) enabledTables(ctx context.Context) map[string][]*locate.Region {
 	if states, err := r.o.Model.Tables(r.parent); err == nil {
 		for _, t := range states.Rows {
 			if _, counted := tables[t.Name]; counted && t.State == payload.TableEnabling {
-				r.turning = t.Name
+				r.changingTable = t.Name
 				delete(tables, t.Name)
 			}
 		}

@@ -54,7 +54,7 @@ func (w *world) reads() (all [][]time.Time) {
 }
 
 func TestFailingReadsAreFoundByDefault(t *testing.T) {
-	byDefault(t, "2.6.4", func(w *world) {
+	withDefaults(t, "2.6.4", func(w *world) {
 		time.Sleep(time.Minute)
 		w.expectVerdict(allWell)
 		w.set(func() { w.answers["rs1 Scan"] = errLostBlock })
@@ -86,7 +86,7 @@ func TestServerWithoutAWebPortIsRead(t *testing.T) {
 
 // The alarm follows a damaged region to another server, whose sample would reach it only much later.
 func TestDamageIsFoundAfterAMove(t *testing.T) {
-	byDefault(t, "2.6.4", func(w *world) {
+	withDefaults(t, "2.6.4", func(w *world) {
 		const each = 400
 		w.set(func() {
 			w.openTables(1, 2*each, w.servers)
@@ -161,12 +161,12 @@ func TestSlowReadsStillCoverAllRegions(t *testing.T) {
 	})
 }
 
-func TestOneLookReadsAllOfASmallCluster(t *testing.T) {
+func TestOnceReadsAllOfASmallCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "2.6.4", 2, 1)
 		w.uncounted, w.damaged = true, fmt.Sprintf("%032x", 77)
 		w.openTables(1, 100, w.servers[1:])
-		w.lookOnce()
+		w.probeOnce()
 		w.expectVerdict(lostBlocks)
 	})
 }
@@ -227,7 +227,7 @@ func TestDamageIsNoDenial(t *testing.T) {
 		errLostBlock, thrown(corruptFile), thrown(corruptFile, inHook), thrown(scannerReset, because),
 		thrown(hbaserpc.DoNotRetry, because), {Class: hbaserpc.IOException, Trace: inHook},
 	} {
-		if denies(e) {
+		if isDenial(e) {
 			t.Errorf("denies(%s, %q) = true; want false", e.Class, e.Trace)
 		}
 	}
@@ -239,8 +239,8 @@ func TestManyDeniedTablesCostADenialAMinute(t *testing.T) {
 		c, denials := &cluster{}, 0
 		for hour := range 30 {
 			for n := range tables {
-				if table := fmt.Sprint(n); !c.spared[table].holds() {
-					c.spare(map[string]error{table: exception(hbaserpc.AccessDenied)})
+				if table := fmt.Sprint(n); !c.skippedTables[table].isActive() {
+					c.skipTables(map[string]error{table: exception(hbaserpc.AccessDenied)})
 					denials += min(hour/10, 1)
 				}
 			}

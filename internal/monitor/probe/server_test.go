@@ -7,7 +7,7 @@ import (
 
 func TestSlowServer(t *testing.T) {
 	for _, host := range []string{"rs1", "m"} {
-		byDefault(t, "2.6.4", func(w *world) {
+		withDefaults(t, "2.6.4", func(w *world) {
 			pause := func(d time.Duration) {
 				w.set(func() { w.answers[host] = errHang })
 				time.Sleep(d)

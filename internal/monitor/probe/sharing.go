@@ -12,6 +12,12 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
+// This file lets one member of the quorum run the checks for all.
+//
+// That member is called the leader here, and need not be etcd's leader. It posts its results as a note, and the others
+// adopt them. A member takes over if no other member has a fresh note. If several do so at once, the one with the
+// lowest ID remains the leader.
+
 // Board is where the members of a quorum leave notes for each other.
 type Board interface {
 	// ID returns this member's ID.
@@ -29,14 +35,15 @@ const (
 	minPostInterval = 2 * time.Second
 	// takeoverTimeout is how long a member's note may stay the same before another member takes over.
 	takeoverTimeout = 2*visitInterval + 15*time.Second
-	// claimDelay is how long a member waits after its first note, in case another one has begun at the same moment.
+	// claimDelay is how long a new leader waits before its first visit, in case another member has taken over at the
+	// same moment.
 	claimDelay = 2 * time.Second
 	// maxNoteBytes bounds an uncompressed note.
 	maxNoteBytes = 64 << 20
 )
 
-// report is the note on probesTopic. The note on inventoryTopic is a map of inventories by parent.
-type report struct {
+// resultsNote is the note on probesTopic. The note on inventoryTopic is a map of inventories by parent.
+type resultsNote struct {
 	// At makes each note differ from the last.
 	At     time.Time                     `json:"at"`
 	Probes map[string]*hbasemodel.Probes `json:"probes"`
@@ -44,45 +51,44 @@ type report struct {
 	Logins []string `json:"logins,omitempty"`
 }
 
-// sharing lets one member, the leader, visit the servers for all. A member takes over if no other member has a fresh
-// note. If several do so at once, the one with the lowest ID stays.
-type sharing struct {
+// coordinator is one member's state in sharing the checks. It belongs to the Prober's goroutine.
+type coordinator struct {
 	board   Board
 	leading bool
-	// mayVisit is the earliest time at which this member may visit a server.
-	mayVisit time.Time
+	// visitNotBefore is the earliest time at which this member may visit a server.
+	visitNotBefore time.Time
 
 	// What the other members have posted.
-	notes     map[string]sighting // on probesTopic, by id
-	report    report
-	inventory struct {
+	notes         map[string]observedNote // on probesTopic, by id
+	leaderResults resultsNote
+	inventory     struct {
 		note     []byte
 		byParent map[string]*hbasemodel.Inventory
 	}
 
 	// What this member has posted last.
-	posted          report
+	posted          resultsNote
 	postedInventory map[string]*hbasemodel.Inventory
-	failing         bool
+	postFailed      bool
 }
 
-// sighting is a note, with the time at which it last changed.
-type sighting struct {
+// observedNote is another member's note, with the time at which this member last saw it change.
+type observedNote struct {
 	note  []byte
 	since time.Time
 }
 
 // follow reports whether another member is the leader. If so, it adopts that member's results.
-func (s *sharing) follow(p *Prober, now time.Time) bool {
+func (s *coordinator) follow(p *Prober, now time.Time) bool {
 	if s.board == nil {
 		return false
 	}
 	before, leader := s.notes, ""
-	s.notes = map[string]sighting{}
+	s.notes = map[string]observedNote{}
 	for id, note := range s.board.Peers(probesTopic) {
 		seen := before[id]
 		if !bytes.Equal(seen.note, note) {
-			seen = sighting{note, now}
+			seen = observedNote{note, now}
 		}
 		s.notes[id] = seen
 		if note != nil && now.Sub(seen.since) < takeoverTimeout && (leader == "" || id < leader) {
@@ -93,31 +99,31 @@ func (s *sharing) follow(p *Prober, now time.Time) bool {
 		s.lead(p, now)
 		return false
 	}
-	if seen := s.notes[leader]; s.leading || seen.since.Equal(now) || s.report.Probes == nil {
-		s.report = decode[report](seen.note)
-		for _, parent := range s.report.Logins {
+	if seen := s.notes[leader]; s.leading || seen.since.Equal(now) || s.leaderResults.Probes == nil {
+		s.leaderResults = decode[resultsNote](seen.note)
+		for _, parent := range s.leaderResults.Logins {
 			p.o.Model.NoteLogin(parent)
 		}
 	}
 	if note := s.board.Peers(inventoryTopic)[leader]; !bytes.Equal(note, s.inventory.note) {
 		s.inventory.note, s.inventory.byParent = note, decode[map[string]*hbasemodel.Inventory](note)
 	}
-	s.leading, s.mayVisit = false, now.Add(visitInterval) // the leader may have called any server just now
+	s.leading, s.visitNotBefore = false, now.Add(visitInterval) // the leader may have called any server just now
 	for parent, c := range p.clusters {
 		p.forgetServers(c)
-		c.probes, c.inventory = s.report.Probes[parent], s.inventory.byParent[parent]
+		c.probes, c.inventory = s.leaderResults.Probes[parent], s.inventory.byParent[parent]
 	}
 	return true
 }
 
 // lead makes this member the leader, starting from the previous leader's results.
-func (s *sharing) lead(p *Prober, now time.Time) {
+func (s *coordinator) lead(p *Prober, now time.Time) {
 	if s.leading {
 		return
 	}
-	s.leading, s.posted, s.postedInventory = true, report{}, nil
-	if len(s.notes) > 0 && s.mayVisit.Before(now.Add(claimDelay)) {
-		s.mayVisit = now.Add(claimDelay)
+	s.leading, s.posted, s.postedInventory = true, resultsNote{}, nil
+	if len(s.notes) > 0 && s.visitNotBefore.Before(now.Add(claimDelay)) {
+		s.visitNotBefore = now.Add(claimDelay)
 	}
 	for _, c := range p.clusters {
 		if c.changed, c.coprocessors = true, (coprocessors{}); c.probes == nil {
@@ -125,18 +131,20 @@ func (s *sharing) lead(p *Prober, now time.Time) {
 		}
 		last := c.probes
 		c.master = last.Master
-		c.census = census{survey: c.census.survey, result: last.Census, strays: last.Strays, unread: last.Unread}
-		c.writes = writes{survey: c.writes.survey, hung: last.Hung, unknown: last.HungUnknown}
+		c.regionCheck = regionCheck{
+			schedule: c.regionCheck.schedule, result: last.Census, strays: last.Strays, unreadReason: last.Unread,
+		}
+		c.writes = writeCheck{schedule: c.writes.schedule, hung: last.Hung, unknownReason: last.HungUnknown}
 	}
 }
 
 // post shares new results with the other members. A single server writes nothing.
-func (s *sharing) post(ctx context.Context, p *Prober, now time.Time) {
+func (s *coordinator) post(ctx context.Context, p *Prober, now time.Time) {
 	if len(s.notes) == 0 {
-		s.posted, s.postedInventory = report{}, nil
+		s.posted, s.postedInventory = resultsNote{}, nil
 		return
 	}
-	found := report{At: now, Probes: map[string]*hbasemodel.Probes{}}
+	found := resultsNote{At: now, Probes: map[string]*hbasemodel.Probes{}}
 	inventories := map[string]*hbasemodel.Inventory{}
 	for parent, c := range p.clusters {
 		found.Probes[parent], inventories[parent] = c.probes, c.inventory
@@ -157,10 +165,10 @@ func (s *sharing) post(ctx context.Context, p *Prober, now time.Time) {
 			s.postedInventory = inventories
 		}
 	}
-	if err != nil && !s.failing {
+	if err != nil && !s.postFailed {
 		p.o.Log.Warn().Err(err).Msg("cannot share the results of the HBase checks with the other members")
 	}
-	s.failing = err != nil
+	s.postFailed = err != nil
 }
 
 // encode returns compressed JSON. The names of servers and tables have much in common.

@@ -35,7 +35,7 @@ import (
 type world struct {
 	t       *testing.T
 	quorum  *sourcetest.Quorum
-	lookout Monitor // of the first member
+	monitor Monitor // of the first member
 	models  []*hbasemodel.Model
 	accepts chan net.Conn
 	ended   chan struct{}
@@ -105,9 +105,9 @@ func newWorld(t *testing.T, version string, servers, members int) *world {
 		w.models = append(w.models, hbasemodel.New(hbasemodel.Options{}))
 	}
 	w.quorum.Refuse(hbasemodel.ErrNotTold, sourcetest.AskSessions) // the servers here send no heartbeats
-	w.lookout = NewMonitor(sharedQuorum{w.quorum, w.models})
-	w.models = append([]*hbasemodel.Model{w.lookout.Model()}, w.models...)
-	go func() { _ = w.lookout.Run(t.Context()) }() // until the test ends
+	w.monitor = NewMonitor(sharedQuorum{w.quorum, w.models})
+	w.models = append([]*hbasemodel.Model{w.monitor.Model()}, w.models...)
+	go func() { _ = w.monitor.Run(t.Context()) }() // until the test ends
 	synctest.Wait()
 	w.serve()
 	return w
@@ -148,9 +148,11 @@ func (w *world) serve() {
 	answer("Mutate", func() hbaserpc.Message { return &hbaserpc.Empty{} })
 	w.serveHooks(s)
 	answer("IsMasterRunning", func() hbaserpc.Message { return &hbaserpc.Empty{} })
-	answer("GetSpaceQuotaSnapshots", func() hbaserpc.Message { return generated{&pb.SpaceQuotas{Snapshots: w.quotas}} })
+	answer("GetSpaceQuotaSnapshots", func() hbaserpc.Message {
+		return protoMessage{&pb.SpaceQuotas{Snapshots: w.quotas}}
+	})
 	answer("GetProcedures", func() hbaserpc.Message {
-		return generated{&pb.GetProceduresResponse{Procedure: w.work.Procedure}}
+		return protoMessage{&pb.GetProceduresResponse{Procedure: w.work.Procedure}}
 	})
 	hbaserpc.Handle(s, hbaserpc.ClientService, "Multi", w.multi)
 	hbaserpc.Handle(s, hbaserpc.MasterService, "GetClusterStatus", w.clusterStatus)
@@ -231,7 +233,7 @@ func (w *world) clusterStatus(
 			out.loaded.ClusterStatus = &pb.MasterCoprocessors_Status{MasterCoprocessors: named(w.hooks.master)}
 			return sentStatus{out}, nil
 		}
-		return generated{&pb.ClusterWork{ClusterStatus: status}}, nil
+		return protoMessage{&pb.ClusterWork{ClusterStatus: status}}, nil
 	})
 }
 
@@ -293,7 +295,7 @@ func (w *world) scan(scan *hbaserpc.Scan) (hbaserpc.Message, []hbaserpc.Cell) {
 	return out, all
 }
 
-// answer counts a call, and answers it unless the test has said otherwise.
+// answer counts a call, and answers it unless the test has set another answer.
 func (w *world) answer(
 	c *hbaserpc.Call, reply func() (hbaserpc.Message, []hbaserpc.Cell),
 ) (hbaserpc.Message, []hbaserpc.Cell, error) {
@@ -417,7 +419,7 @@ func (w *world) prober(member int) *Prober {
 			return nil, &net.DNSError{IsNotFound: true}
 		},
 	})
-	p.own = func() []netip.Addr { return []netip.Addr{ownAddress} }
+	p.localAddresses = func() []netip.Addr { return []netip.Addr{ownAddress} }
 	return p
 }
 
@@ -485,9 +487,9 @@ func (q sharedQuorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 // fanOut sends the tree to several sinks.
 type fanOut []hbasemodel.Sink
 
-func (f fanOut) each(tell func(hbasemodel.Sink)) {
+func (f fanOut) each(notify func(hbasemodel.Sink)) {
 	for _, m := range f {
-		tell(m)
+		notify(m)
 	}
 }
 func (f fanOut) Reset()                 { f.each(hbasemodel.Sink.Reset) }
@@ -537,7 +539,7 @@ func (w *world) expect(member int, parts ...string) {
 	}
 }
 
-// staysQuiet fails if a member's doctor says anything within a time.
+// staysQuiet fails if a member's doctor reports anything within d.
 func (w *world) staysQuiet(member int, d time.Duration) {
 	w.t.Helper()
 	for range d / time.Second {
@@ -547,11 +549,11 @@ func (w *world) staysQuiet(member int, d time.Duration) {
 }
 
 // expectVerdict fails unless the first member's verdict begins with want, as "state: headline (why unchecked)".
-// The word "stale" comes first if the doctor only remembers the worst problem, and can no longer check it.
+// The word "stale" comes first if the doctor only remembers the worst finding, and can no longer check it.
 func (w *world) expectVerdict(want string) {
 	w.t.Helper()
-	w.lookout.Reevaluate()
-	found, err := w.lookout.Anomalies("/hbase")
+	w.monitor.Reevaluate()
+	found, err := w.monitor.Anomalies("/hbase")
 	if err != nil {
 		w.t.Fatal(err)
 	}

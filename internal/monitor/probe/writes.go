@@ -14,64 +14,70 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
-// writes is the survey of the writes that the region servers are working on.
-type writes struct {
-	survey
+// This file has the write check, which finds region servers on which writes hang. A reading fetches the servers'
+// reports from the master, and then contacts only the servers whose reports look suspicious.
+
+// writeCheck is the state of the write check for one cluster. It belongs to the Prober's goroutine.
+type writeCheck struct {
+	schedule
 	regions int // in the master's last answer
 	// denial is set once a server has denied hquorum a scan.
-	denial *refusal
+	denial *cachedError
 
 	// These are immutable.
-	servers map[payload.ServerName]progress
-	hung    []hbasemodel.HungWrites
-	unknown string
-	// requests are shared with the next other change, because they differ in every reading.
+	servers       map[payload.ServerName]writeProgress
+	hung          []hbasemodel.HungWrites
+	unknownReason string
+	// requests differs in every reading, so it does not count as a change. It is published with the next other change.
 	requests map[string]int
 }
 
-// writer is a region server during a reading.
-type writer struct {
-	progress
+// serverWrites is the working copy of one region server's state during a reading.
+type serverWrites struct {
+	writeProgress
 	name payload.ServerName
-	// web is nil unless the server answers calls. suspected is what its counters have shown.
-	web       *webPort
-	suspected bool
+	// web is nil unless the server is responsive. countersSuspicious is copied from its target.
+	web                *webPort
+	countersSuspicious bool
 	// listsCalls means that the server reports its calls in progress, as it does from HBase 2.5 on.
 	listsCalls bool
-	calls      calls
-	// err is the error of its scans. unknown says why a suspicion could be neither confirmed nor refuted.
-	err, unknown error
+	calls      activeCalls
+	// err is the error of the server's scans. inconclusive is why a suspected hang could be neither confirmed nor
+	// refuted.
+	err, inconclusive error
 }
 
 var (
-	errNoAnswer = errors.New("it has not answered")
-	errOneLook  = errors.New("that takes more readings, which hquorum serve and hquorum dashboard make")
+	errNoAnswer          = errors.New("it has not answered")
+	errNeedsMoreReadings = errors.New("that takes more readings, which hquorum serve and hquorum dashboard make")
 )
 
-// read takes in the server's latest report. silent means that the server does not answer calls.
-func (s *writer) read(load *pb.ClusterWork_Load, silent bool) {
+// read processes the server's latest report. silent means that the server does not answer calls.
+func (s *serverWrites) read(load *pb.ClusterWork_Load, silent bool) {
 	s.listsCalls, s.calls = len(load.GetTasks()) > 0, listedCalls(load) // idle handlers are tasks too
-	s.count(load, silent)
+	s.updateCounts(load, silent)
 	switch {
-	case silent && load.GetReportEndTime() != s.reported: // a paused server sends no reports
-		s.weighSilent(s.calls)
-	case !s.suspect():
-		s.weigh(s.calls, false)
+	case silent && load.GetReportEndTime() != s.lastReportEnd: // a paused server sends no reports
+		s.evaluateSilent(s.calls)
+	case !s.isSuspect():
+		s.evaluate(s.calls, false)
 	}
-	s.reported = load.GetReportEndTime()
+	s.lastReportEnd = load.GetReportEndTime()
 }
 
-// suspect reports whether writes may hang on the server, as far as its report shows.
-func (s *writer) suspect() bool {
-	return s.calls.count > 0 || s.distrusted() || !s.listsCalls && (len(s.written) > 0 || s.pile.stands())
+// isSuspect reports whether writes may hang on the server, as far as its report shows.
+func (s *serverWrites) isSuspect() bool {
+	return s.calls.count > 0 || s.failedRecently() ||
+		!s.listsCalls && (len(s.recentlyWritten) > 0 || s.backlog.remains())
 }
 
-// check asks a suspect for what its report does not show.
-func (s *writer) check(r reader, count func() (counters, error)) {
-	piled := s.piled()
-	moved, err := s.advance(r)
+// check asks a suspect server for what its report lacks: read points, new cells and, before HBase 2.5, the number of
+// calls in progress.
+func (s *serverWrites) check(r reader, count func() (counters, error)) {
+	piled := s.isBackingUp()
+	moved, err := s.readPointsMoved(r)
 	if piled && moved { // the WAL may have timed out before the hang was confirmed
-		s.troubled, s.hasHung = time.Now(), true
+		s.lastFailureAt, s.hasHung = time.Now(), true
 	}
 	var uncounted error
 	if !s.listsCalls && !moved {
@@ -80,26 +86,26 @@ func (s *writer) check(r reader, count func() (counters, error)) {
 		s.calls.count = int(n.active)
 	}
 	if uncounted == nil {
-		s.weigh(s.calls, err == nil && !moved)
+		s.evaluate(s.calls, err == nil && !moved)
 	}
-	if timedOut(err) && s.pile.stands() { // the handlers may have run out between two visits
-		s.troubled, s.hung = time.Now(), s.hung || s.piled()
+	if timedOut(err) && s.backlog.remains() { // the handlers may have run out between two visits
+		s.lastFailureAt, s.hung = time.Now(), s.hung || s.isBackingUp()
 	}
 	s.err = err
 	if err == nil {
-		s.err = s.verify(r, moved && (s.hasHung || s.suspected))
+		s.err = s.verifyRecovery(r, moved && (s.hasHung || s.countersSuspicious))
 	}
 	switch {
 	case s.hung:
-	case s.err != nil && (s.distrusted() || s.pile.lasts() || uncounted != nil):
-		s.unknown = s.err
+	case s.err != nil && (s.failedRecently() || s.backlog.persists() || uncounted != nil):
+		s.inconclusive = s.err
 	case s.stalls > 1 && uncounted != nil:
-		s.unknown = fmt.Errorf("it stores none of them, and %w", uncounted)
+		s.inconclusive = fmt.Errorf("it stores none of them, and %w", uncounted)
 	}
 }
 
 // hungSince returns since when writes hang on a server, or zero.
-func (w *writes) hungSince(server payload.ServerName) time.Time {
+func (w *writeCheck) hungSince(server payload.ServerName) time.Time {
 	if i := slices.IndexFunc(w.hung, func(h hbasemodel.HungWrites) bool { return h.Server == server }); i >= 0 {
 		return w.hung[i].Since
 	}
@@ -112,11 +118,11 @@ func (p *Prober) writesReading(c *cluster) reading {
 	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
 		return nil
 	}
-	was, master, silent, readers := c.writes, c.master, c.those((*target).silent), p.readers(c)
-	all := map[payload.ServerName]*writer{}
+	was, master, silent, readers := c.writes, c.master, c.serversWhere((*target).isSilent), p.readers(c)
+	all := map[payload.ServerName]*serverWrites{}
 	for name, t := range c.targets {
 		if t.web != nil {
-			all[name] = was.writer(t)
+			all[name] = was.serverWrites(t)
 		}
 	}
 	option := hbaserpc.StatusLiveServers
@@ -129,7 +135,7 @@ func (p *Prober) writesReading(c *cluster) reading {
 	}
 	return func(ctx context.Context) func() {
 		var out pb.ClusterWork
-		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, generated{&out}); err != nil {
+		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, protoMessage{&out}); err != nil {
 			return func() {
 				c.writes.requests = nil
 				c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err))
@@ -137,9 +143,9 @@ func (p *Prober) writesReading(c *cluster) reading {
 		}
 		reports := out.GetClusterStatus().GetLiveServers()
 		readers.coprocessors = readers.coprocessors.update(reports,
-			func() descriptors { return c.describeTables(ctx, master) },
-			func(servers []payload.ServerName) []settings { return p.askSettings(ctx, c.caller, all, servers) })
-		var reported, suspects []*writer
+			func() tableCoprocessors { return c.describeTables(ctx, master) },
+			func(servers []payload.ServerName) []serverConfig { return p.readConfigs(ctx, c.caller, all, servers) })
+		var reported, suspects []*serverWrites
 		regions, requests := 0, map[string]int{}
 		for _, report := range reports {
 			load, s := report.ServerLoad, all[serverName(report.Server)]
@@ -151,14 +157,14 @@ func (p *Prober) writesReading(c *cluster) reading {
 			requests[s.name.String()] = int(load.GetNumberOfRequests())
 			reported = append(reported, s)
 			s.read(load, silent[s.name])
-			if s.suspect() {
+			if s.isSuspect() {
 				suspects = append(suspects, s)
 			}
 		}
-		p.checkWriters(ctx, readers, suspects, was.denial)
+		p.checkSuspects(ctx, readers, suspects, was.denial)
 		for _, s := range reported {
-			if p.quorum == nil && (!s.listsCalls || s.pile.stands() && s.pile.readings > 0) {
-				s.unknown = errOneLook
+			if p.quorum == nil && (!s.listsCalls || s.backlog.remains() && s.backlog.readings > 0) {
+				s.inconclusive = errNeedsMoreReadings
 			}
 		}
 		return func() {
@@ -169,58 +175,59 @@ func (p *Prober) writesReading(c *cluster) reading {
 	}
 }
 
-func (p *Prober) checkWriters(ctx context.Context, c readers, suspects []*writer, denial *refusal) {
+func (p *Prober) checkSuspects(ctx context.Context, c readers, suspects []*serverWrites, denial *cachedError) {
 	for _, s := range suspects {
-		s.unknown = errNoAnswer // unless it gets its turn
+		s.inconclusive = errNoAnswer // stays if the server is skipped
 	}
-	p.inTurns(ctx, len(suspects), func(i int) {
+	p.forEachServer(ctx, len(suspects), func(i int) {
 		s, r := suspects[i], c.of(ctx, suspects[i].name, p.deadline)
 		if s.web == nil {
 			return
 		}
-		if denial.holds() {
-			r = refusing(denial.err)
+		if denial.isActive() {
+			r = failingReader(denial.err)
 		}
-		s.unknown = nil
+		s.inconclusive = nil
 		s.check(r, func() (counters, error) { return c.counters(ctx, s.web) })
 	})
 }
 
-// writer returns a copy of what is known of a server.
-func (w *writes) writer(t *target) *writer {
+// serverWrites returns a copy of what is known of a server.
+func (w *writeCheck) serverWrites(t *target) *serverWrites {
 	p, known := w.servers[t.name]
-	if !known && !w.hungSince(t.name).IsZero() { // another member has found that
-		p = progress{hung: true, failing: true}
+	if !known && !w.hungSince(t.name).IsZero() { // the previous leader has found a hang
+		p = writeProgress{hung: true, failing: true}
 	}
-	s := &writer{progress: p, name: t.name, suspected: t.suspected}
-	if t.answers() {
+	s := &serverWrites{writeProgress: p, name: t.name, countersSuspicious: t.countersSuspicious}
+	if t.isResponsive() {
 		s.web = t.web
 	}
 	return s
 }
 
-func (c *cluster) recordWrites(all []*writer) {
+func (c *cluster) recordWrites(all []*serverWrites) {
 	w, unknown := &c.writes, ""
 	var hung []hbasemodel.HungWrites
-	slices.SortFunc(all, func(a, b *writer) int { return compareNames(a.name, b.name) })
-	w.servers = make(map[payload.ServerName]progress, len(all))
+	slices.SortFunc(all, func(a, b *serverWrites) int { return compareNames(a.name, b.name) })
+	w.servers = make(map[payload.ServerName]writeProgress, len(all))
 	for _, s := range all {
-		w.servers[s.name], w.doubtful = s.progress, w.doubtful || s.suspect() || len(s.written) > 0
+		w.servers[s.name] = s.writeProgress
+		w.needsRecheck = w.needsRecheck || s.isSuspect() || len(s.recentlyWritten) > 0
 		if s.hung || s.failing {
-			since := cmp.Or(w.hungSince(s.name), w.began)
-			hung = append(hung, hbasemodel.HungWrites{Server: s.name, Since: since, Seen: w.began})
+			since := cmp.Or(w.hungSince(s.name), w.lastStartAt)
+			hung = append(hung, hbasemodel.HungWrites{Server: s.name, Since: since, Seen: w.lastStartAt})
 		}
-		if s.unknown != nil && unknown == "" {
-			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.unknown)
+		if s.inconclusive != nil && unknown == "" {
+			unknown = fmt.Sprintf("%s does not show whether writes hang: %.200s", s.name.Address(), s.inconclusive)
 		}
-		if hbaserpc.HasClass(s.err, hbaserpc.AccessDenied) && !w.denial.holds() {
-			w.denial = &refusal{s.err, time.Now().Add(loginRetryDelay)}
+		if hbaserpc.HasClass(s.err, hbaserpc.AccessDenied) && !w.denial.isActive() {
+			w.denial = &cachedError{s.err, time.Now().Add(loginRetryDelay)}
 		}
 	}
 	c.setHung(hung, unknown)
 }
 
 func (c *cluster) setHung(hung []hbasemodel.HungWrites, unknown string) {
-	c.changed = c.changed || unknown != c.writes.unknown || !slices.Equal(hung, c.writes.hung)
-	c.writes.hung, c.writes.unknown = hung, unknown
+	c.changed = c.changed || unknown != c.writes.unknownReason || !slices.Equal(hung, c.writes.hung)
+	c.writes.hung, c.writes.unknownReason = hung, unknown
 }

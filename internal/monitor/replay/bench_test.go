@@ -73,20 +73,20 @@ func BenchmarkMoment(b *testing.B) {
 			b.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(b.Context())
-		if err := q.Follow(ctx, &ready{&sourcetest.Mirror{}, q, stop}); !q.There() {
+		if err := q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop}); !q.There() {
 			b.Fatal(err)
 		}
 	}
 }
 
-// ready is a sink that stops Follow when it has reached the point in time.
-type ready struct {
+// stopAtPoint is a sink that stops Follow when it has reached the point in time.
+type stopAtPoint struct {
 	*sourcetest.Mirror
 	q    *Quorum
 	stop func()
 }
 
-func (r *ready) Ready(int64, time.Time) {
+func (r *stopAtPoint) Ready(int64, time.Time) {
 	if r.q.There() {
 		r.stop()
 	}

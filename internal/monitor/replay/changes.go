@@ -16,9 +16,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file implements Changes, which lists the changes of a znode or a subtree. For a large subtree it reads the logs
+// twice: first to find out which znodes change, and then to report the changes with only those znodes in memory.
+
 var _ sourceapi.Historian = (*Quorum)(nil)
 
-// Changes implements hbasemodel.Historian. It reports changes up to the point that q shows, and reads the files
+// Changes implements sourceapi.Historian. It reports changes up to the point that q shows, and reads the files
 // again to do so. Call it only after Follow has reached that point.
 func (q *Quorum) Changes(
 	ctx context.Context, of sourceapi.Changed, each func(sourceapi.Change),
@@ -35,23 +38,25 @@ func (q *Quorum) SomeChanges(
 	if err := znode.Path(of.Path).Validate(); err != nil {
 		return since, fmt.Errorf("%q: %w: %w", of.Path, hbasemodel.ErrBadPath, err)
 	}
-	h := &historian{budget: budget{ctx, &q.o}, of: of, selects: selects, each: each, above: map[znode.Path]bool{}}
-	addAncestors(h.above, znode.Path(of.Path))
+	h := &changeReader{
+		budget: budget{ctx, &q.o}, of: of, selects: selects, each: each, ancestors: map[znode.Path]bool{},
+	}
+	addAncestors(h.ancestors, znode.Path(of.Path))
 	if paths != nil {
 		h.only = map[znode.Path]bool{}
 	}
 	for _, p := range paths {
 		h.only[znode.Path(p)] = true
-		addAncestors(h.above, znode.Path(p))
+		addAncestors(h.ancestors, znode.Path(p))
 	}
 	err = q.o.read(ctx, func(r *reading) error {
-		if err := q.again(r); err != nil {
+		if err := q.resumeAtPoint(r); err != nil {
 			return err
 		}
-		h.left, h.since = r.departures(of.Since), time.Time{}
+		h.departures, h.since = r.departures(of.Since), time.Time{}
 		r.eachEarlier(of.Since, func(earlier *reading) error {
 			err := h.read(ctx, earlier)
-			h.reported = 0 // the next branch has lower zxids
+			h.lastReported = 0 // the next branch has lower zxids
 			if err != nil {
 				h.since = time.Time{}
 			}
@@ -66,18 +71,18 @@ func (q *Quorum) SomeChanges(
 }
 
 // read reports the changes of one branch.
-func (h *historian) read(ctx context.Context, r *reading) error {
+func (h *changeReader) read(ctx context.Context, r *reading) error {
 	from, err := r.files.LogAt(h.of.Since)
 	if err != nil {
 		return err
 	}
 	h.changing = nil
-	if err = h.readFrom(ctx, r, from, r.loader(h)); !errors.Is(err, errCrowded) {
+	if err = h.readFrom(ctx, r, from, r.loader(h)); !errors.Is(err, errLargeSubtree) {
 		return err
 	}
 	h.tree = nil
 	return h.readFrom(ctx, r, from, func(from znode.Zxid) (*datatree.Tree, error) {
-		// Which snapshot is undamaged shows only when it is read, so try with none of the subtree's znodes.
+		// Only reading a snapshot shows whether it is damaged. So find a good one first, without the subtree's znodes.
 		h.changing = newPathSet()
 		tree, err := r.files.Tree(from, h)
 		if tree == nil {
@@ -91,20 +96,20 @@ func (h *historian) read(ctx context.Context, r *reading) error {
 }
 
 // readFrom reports the changes that follow the last snapshot at or before from.
-func (h *historian) readFrom(ctx context.Context, r *reading, from znode.Zxid, load loader) error {
-	var failed error // with the previous tree
+func (h *changeReader) readFrom(ctx context.Context, r *reading, from znode.Zxid, load loader) error {
+	var failed error // the error with the previous snapshot
 	return r.fromSnapshot(from, load, func(tree *datatree.Tree) error {
 		h.tree, h.owners = tree, map[znode.SessionID]*hbasemodel.Znode{}
-		tree.KeepOld = h.details
-		if r.unexplained(failed, tree) {
+		tree.KeepOld = h.needsDetails
+		if r.hasUnexplainedGap(failed, tree) {
 			h.since = time.Time{}
 		}
 		if tree.Whole() && h.since.IsZero() {
-			h.since = madeAt(r.files, tree)
+			h.since = snapshotTime(r.files, tree)
 		}
 		failed = r.apply(ctx, tree, func(txn *datatree.Txn) {
 			at := time.UnixMilli(txn.Time)
-			if !tree.Whole() || at.Before(h.of.Since) || txn.Zxid <= h.reported {
+			if !tree.Whole() || at.Before(h.of.Since) || txn.Zxid <= h.lastReported {
 				h.forgetOwners(tree.Apply(txn))
 				return
 			}
@@ -117,48 +122,51 @@ func (h *historian) readFrom(ctx context.Context, r *reading, from znode.Zxid, l
 	})
 }
 
-// historian reports how transactions change the selected znodes.
-type historian struct {
+// changeReader reports how transactions change the selected znodes.
+type changeReader struct {
 	budget
-	tree     *datatree.Tree
-	owners   map[znode.SessionID]*hbasemodel.Znode // the results of owned
-	left     map[record.Ephemeral]*record.Departure
-	reported znode.Zxid // the last transaction reported, so that none is reported twice
-	since    time.Time  // from when the reports are complete
-	of       sourceapi.Changed
-	selects  func(path string, c *sourceapi.Change) bool
-	each     func(sourceapi.Change)
-	change   sourceapi.Change // the one that is being reported
+	tree         *datatree.Tree
+	owners       map[znode.SessionID]*hbasemodel.Znode // caches ownedZnode
+	departures   map[record.Ephemeral]*record.Departure
+	lastReported znode.Zxid // the last transaction reported, so that none is reported twice
+	since        time.Time  // the reports are complete from this time on
+	of           sourceapi.Changed
+	selects      func(path string, c *sourceapi.Change) bool
+	each         func(sourceapi.Change)
+	change       sourceapi.Change // the one that is being reported
 
-	// only has the znodes that may be selected, or is nil for all. above has their ancestors, and those of of.Path.
-	only, above map[znode.Path]bool
-	changing    *pathSet // see findChanging; nil unless the subtree is large
+	// only has the znodes that may be selected, or is nil for all. ancestors has their ancestors, and the ancestors of
+	// of.Path.
+	only, ancestors map[znode.Path]bool
+	changing        *pathSet // see findChanging; nil unless the subtree is large
 }
 
-// details reports whether the changes of p may be selected.
-func (h *historian) details(p znode.Path) bool { return h.wants(p) && (h.only == nil || h.only[p]) }
+// needsDetails reports whether the changes of p may be selected.
+func (h *changeReader) needsDetails(p znode.Path) bool {
+	return h.wants(p) && (h.only == nil || h.only[p])
+}
 
-func (h *historian) wants(p znode.Path) bool {
+func (h *changeReader) wants(p znode.Path) bool {
 	return string(p) == h.of.Path || h.of.Below && znodepaths.Within(string(p), h.of.Path)
 }
 
-var kinds = map[record.ChangeKind]hbasemodel.ChangeKind{
+var changeKinds = map[record.ChangeKind]hbasemodel.ChangeKind{
 	record.ZnodeCreated: hbasemodel.ZnodeCreated, record.ZnodeDeleted: hbasemodel.ZnodeDeleted,
 	record.DataSet: hbasemodel.DataSet, record.ACLSet: hbasemodel.ACLSet,
 }
 
 // apply applies a transaction, and reports its changes.
-func (h *historian) apply(txn *datatree.Txn) {
-	owned, client := h.owned(txn.Session), h.tree.Client(txn)
+func (h *changeReader) apply(txn *datatree.Txn) {
+	owned, client := h.ownedZnode(txn.Session), h.tree.Client(txn)
 	changes := h.tree.Apply(txn)
 	h.forgetOwners(changes)
-	h.reported = txn.Zxid
+	h.lastReported = txn.Zxid
 	if owned == nil { // the transaction may have just created it
-		owned = h.owned(txn.Session)
+		owned = h.ownedZnode(txn.Session)
 	}
 	for i := range changes {
 		c, change := &changes[i], &h.change
-		kind, is := kinds[c.Kind]
+		kind, is := changeKinds[c.Kind]
 		if !is || !h.wants(c.Path) {
 			continue
 		}
@@ -174,7 +182,7 @@ func (h *historian) apply(txn *datatree.Txn) {
 			change.Before = withoutChildren(c.Path, c.Old)
 		}
 		if c.Why != nil {
-			d := departed(*c, h.left)
+			d := departureOf(*c, h.departures)
 			change.Cause, change.Crashed = d.Cause, d.Crashed
 		}
 		if c.New != nil {
@@ -186,7 +194,7 @@ func (h *historian) apply(txn *datatree.Txn) {
 
 // unlisted reports whether an ancestor of p was protected during a transaction, which may have deleted it. One that
 // is not known counts as protected.
-func (h *historian) unlisted(p znode.Path, changes []datatree.Change) bool {
+func (h *changeReader) unlisted(p znode.Path, changes []datatree.Change) bool {
 	for p != znode.Root {
 		p = p.Parent()
 		n := h.tree.Node(p)
@@ -208,8 +216,8 @@ func withoutChildren(p znode.Path, n *datatree.Node) *hbasemodel.Znode {
 	return &z
 }
 
-// owned returns the znode that identifies a session's owner in HBase, or nil if the session has none.
-func (h *historian) owned(id znode.SessionID) *hbasemodel.Znode {
+// ownedZnode returns the znode that identifies a session's owner in HBase, or nil if the session has none.
+func (h *changeReader) ownedZnode(id znode.SessionID) *hbasemodel.Znode {
 	z, known := h.owners[id]
 	if known || !h.tree.HasEphemerals(id) {
 		return z
@@ -227,8 +235,8 @@ func (h *historian) owned(id znode.SessionID) *hbasemodel.Znode {
 	return z
 }
 
-// forgetOwners makes owned look again at the sessions that the changes concern.
-func (h *historian) forgetOwners(changes []datatree.Change) {
+// forgetOwners drops the cached results of ownedZnode for the sessions that the changes affect.
+func (h *changeReader) forgetOwners(changes []datatree.Change) {
 	for i := range changes {
 		c := &changes[i]
 		if c.Kind == record.SessionEnded {
@@ -244,35 +252,36 @@ func (h *historian) forgetOwners(changes []datatree.Change) {
 	}
 }
 
-// errCrowded means that a subtree is large enough to find out first which of its znodes change.
-var errCrowded = errors.New("the subtree is large")
+// errLargeSubtree means that a subtree is too large to load whole, so findChanging must run first.
+var errLargeSubtree = errors.New("the subtree is large")
 
-// Holds implements datatree.Scope. A historian needs the znodes whose changes it reports in detail, those above them,
-// and those that name a session's owner. The end of a session need not list the ephemeral znodes that it deletes.
-func (h *historian) Holds(p znode.Path, ephemeral bool) datatree.Extent {
+// Holds implements datatree.Scope. A changeReader needs the znodes whose changes it reports in detail, their ancestors,
+// and the znodes that identify a session's owner. It also needs the names of ephemeral znodes, because the transaction
+// that ends a session may not list those that it deletes.
+func (h *changeReader) Holds(p znode.Path, ephemeral bool) datatree.Extent {
 	switch {
-	case h.details(p) && (ephemeral || h.changing == nil || h.changing.has(p)):
+	case h.needsDetails(p) && (ephemeral || h.changing == nil || h.changing.has(p)):
 		return datatree.Full
 	case ephemeral && znodepaths.Noted(string(p), h.o.Roots):
 		return datatree.Full
-	case ephemeral && h.wants(p), h.above[p]:
+	case ephemeral && h.wants(p), h.ancestors[p]:
 		return datatree.Stub
 	}
 	return datatree.Nothing
 }
 
 // Check implements datatree.Scope.
-func (h *historian) Check(t *datatree.Tree) error {
-	if h.only == nil && h.changing == nil && t.Bytes() > h.o.spare() {
-		return errCrowded
+func (h *changeReader) Check(t *datatree.Tree) error {
+	if h.only == nil && h.changing == nil && t.Bytes() > h.o.optionalBytes() {
+		return errLargeSubtree
 	}
 	return h.allow(t.Bytes() + h.changing.bytes())
 }
 
 // findChanging puts into h.changing the znodes that the report needs beside those of tree: those that are set or
 // deleted later on, and the ancestors of all that may change.
-func (h *historian) findChanging(r *reading, tree *datatree.Tree) (err error) {
-	for p := range tree.All() { // ephemeral znodes may go without being named
+func (h *changeReader) findChanging(r *reading, tree *datatree.Tree) (err error) {
+	for p := range tree.All() { // the end of a session may delete ephemeral znodes without listing them
 		h.changing.addAncestors(p)
 	}
 	note := func(txn *datatree.Txn) bool {
@@ -293,7 +302,7 @@ func (h *historian) findChanging(r *reading, tree *datatree.Tree) (err error) {
 	return err
 }
 
-// pathSet is a set of paths that takes little memory, and may seem to have a few more.
+// pathSet is a compact set of paths. It stores only hashes, so it can have false positives.
 type pathSet struct {
 	seed   maphash.Seed
 	hashes map[uint64]struct{}
@@ -309,7 +318,7 @@ func (s *pathSet) add(p znode.Path) bool {
 }
 
 func (s *pathSet) addAncestors(p znode.Path) {
-	for p != znode.Root && s.add(p.Parent()+"/") { // with a slash, it says that the ancestors are there, too
+	for p != znode.Root && s.add(p.Parent()+"/") { // the entry with a slash marks that the ancestors were added
 		p = p.Parent()
 		s.add(p)
 	}

@@ -27,7 +27,7 @@ func TestNoFilesEndAServer(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	for seed := range suite.Size[uint64](10, 40) {
 		random := rand.New(rand.NewPCG(seed, 8))
-		dir := hostile(t, random)
+		dir := damagedHistory(t, random)
 		var log strings.Builder
 		for _, at := range []Point{{}, {Time: second(3)}, {Zxid: znode.Zxid(random.IntN(20))}} {
 			o := Options{Dir: dir, At: at, Log: zerolog.New(&log).Level(zerolog.ErrorLevel)}
@@ -37,7 +37,7 @@ func TestNoFilesEndAServer(t *testing.T) {
 				continue
 			}
 			ctx, stop := context.WithCancel(t.Context())
-			_ = q.Follow(ctx, &ready{&sourcetest.Mirror{}, q, stop})
+			_ = q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop})
 			stop()
 			for _, path := range []string{"/", "/hbase", ""} {
 				_, _ = q.Changes(t.Context(), sourceapi.Changed{Path: path, Below: true}, func(sourceapi.Change) {})
@@ -51,8 +51,8 @@ func TestNoFilesEndAServer(t *testing.T) {
 	}
 }
 
-// hostile writes a history and damages it.
-func hostile(t *testing.T, random *rand.Rand) (dir string) {
+// damagedHistory writes a history and damages it.
+func damagedHistory(t *testing.T, random *rand.Rand) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	paths := []znode.Path{"/", "", "hbase", "//", "/hbase", "/hbase/rs", "/hbase/rs/", "/hbase/master", "/hbase/rs/a,1,2", "/zookeeper", "/\x00"}
@@ -102,7 +102,7 @@ func hostile(t *testing.T, random *rand.Rand) (dir string) {
 
 // ZooKeeper may delete old files between two queries.
 func TestPurgedMeanwhile(t *testing.T) {
-	dir := away(t)
+	dir := historyWithGap(t)
 	q, err := New(Options{Dir: dir})
 	must(t, err)
 	q.end, q.last = second(72), 12
@@ -123,7 +123,7 @@ func TestPurgedMeanwhile(t *testing.T) {
 
 // A query is retried if a file is deleted while it runs.
 func TestDeletedWhileRead(t *testing.T) {
-	dir, asked := away(t), 0
+	dir, asked := historyWithGap(t), 0
 	err := Options{Dir: dir}.read(t.Context(), func(r *reading) error {
 		if asked++; asked == 1 {
 			must(t, os.Remove(filepath.Join(dir, "version-2", "log.0")))

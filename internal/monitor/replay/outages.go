@@ -16,6 +16,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/history"
 )
 
+// This file reads what hquorum records beside ZooKeeper's files: the periods in which it recorded every change (runs),
+// the outages between them, and the server's load.
+
 const (
 	// writeTimeout is how long a running hquorum may take to write a change. It may have to write a snapshot first.
 	writeTimeout = 10 * time.Second
@@ -41,19 +44,19 @@ func (o Options) waitForRuns(ctx context.Context, at time.Time) ([]history.Run, 
 			return runs, err
 		}
 		latest := runs[len(runs)-1]
-		patience := history.Delay
+		timeout := history.Delay
 		if latest.End == history.Running {
-			patience = writeTimeout
+			timeout = writeTimeout
 		}
 		switch now := time.Now(); {
 		case !latest.Until.Before(at):
 			return runs, nil
 		case at.After(now):
-			return nil, refuse("%s is %w", at, ErrFuture)
-		case now.After(at.Add(patience)) && latest.End == history.Stopped:
+			return nil, timeErrorf("%s is %w", at, ErrFuture)
+		case now.After(at.Add(timeout)) && latest.End == history.Stopped:
 			return runs, nil // Outages reports it
-		case now.After(at.Add(patience)):
-			return nil, refuse("%w: the history ends at %s, when %s",
+		case now.After(at.Add(timeout)):
+			return nil, timeErrorf("%w: the history ends at %s, when %s",
 				ErrNotRecorded, latest.Until, endReasons[latest.End])
 		}
 		if err := timeouts.Sleep(ctx, pollInterval); err != nil {
@@ -74,7 +77,7 @@ var endReasons = map[history.End]string{
 	history.Failed:  "it could no longer be written; hquorum's log says why",
 }
 
-// Outages implements hbasemodel.Outages.
+// Outages implements sourceapi.Outages.
 func (q *Quorum) Outages(since time.Time) ([]hbasemodel.Outage, error) {
 	runs, err := history.Covered(q.o.historyDir())
 	end := q.Now()
@@ -95,9 +98,10 @@ func (r *reading) inOutage(at time.Time) bool {
 	})
 }
 
-// unexplained reports whether changes are missing before tree, with which a reading goes on after it has failed, and
-// no outage accounts for them. An outage does if it ends at the time of the next transaction.
-func (r *reading) unexplained(failed error, tree *datatree.Tree) bool {
+// hasUnexplainedGap reports whether changes before tree are missing, and no outage accounts for them. tree is the
+// snapshot with which the reading continues after the error failed. An outage accounts for a gap if it ends at the time
+// of the next transaction.
+func (r *reading) hasUnexplainedGap(failed error, tree *datatree.Tree) bool {
 	gap, isGap := errors.AsType[*persistence.Gap](failed)
 	if !isGap || gap.Next.Zxid != tree.Zxid {
 		return failed != nil
@@ -128,10 +132,10 @@ func Oldest(dir string) time.Time {
 	if err != nil {
 		return time.Time{}
 	}
-	return firstFrom(all[0], all[0].Oldest())
+	return timeOfFirstTxn(all[0], all[0].Oldest())
 }
 
-// Absences returns when the server that wrote the files served no client, from since on.
+// Absences returns the periods from since on in which the server that wrote the files served no client.
 func (q *Quorum) Absences(since time.Time) []incident.Absence {
 	return Absences(q.o.historyDir(), since)
 }
@@ -161,7 +165,7 @@ func Downtimes(dir string, since time.Time) (all []incident.Absence) {
 
 var _ sourceapi.Loads = (*Quorum)(nil)
 
-// Loads implements hbasemodel.Loads. ZooKeeper's files contain no loads.
+// Loads implements sourceapi.Loads. ZooKeeper's files contain no loads.
 func (q *Quorum) Loads(since time.Time) ([]sourceapi.Load, error) {
 	return loads(q.o.historyDir(), since, q.Now())
 }

@@ -23,9 +23,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// away writes a history with one transaction per second, up to the fifth. The server is then down, and restarts
-// on a tree that others have brought to the tenth.
-func away(t *testing.T) (dir string) {
+// historyWithGap writes a history with one transaction per second, up to the fifth. The server is then down, and
+// restarts on a tree that others have brought to the tenth.
+func historyWithGap(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	tree := datatree.New()
@@ -56,8 +56,8 @@ func away(t *testing.T) (dir string) {
 }
 
 // A server's history lacks the changes that others made while it was down, and has everything else.
-func TestAway(t *testing.T) {
-	dir := away(t)
+func TestHistoryLacksOnlyTheChangesDuringAnOutage(t *testing.T) {
+	dir := historyWithGap(t)
 	for at, want := range map[Point]znode.Zxid{
 		{}: 12, {Zxid: 3}: 3, {Zxid: 11}: 11,
 		{Time: second(3)}: 3, {Time: second(30)}: 5, {Time: second(60)}: 5, {Time: second(65)}: 0,
@@ -97,11 +97,11 @@ func runs(t *testing.T, dir string, all ...history.Run) {
 }
 
 // A query for a time that was not recorded fails with the reason. It does not return the state of another time.
-func TestUnknown(t *testing.T) {
+func TestUnrecordedTimeFailsWithTheReason(t *testing.T) {
 	for end, why := range map[history.End]string{
 		history.Failed: "could no longer be written", history.Running: "crashed, or", history.Stopped: "",
 	} {
-		dir := away(t)
+		dir := historyWithGap(t)
 		runs(t, dir, history.Run{Since: second(0), Until: second(62), End: history.Stopped},
 			history.Run{Since: second(70), Until: second(80), End: end})
 		for at, known := range map[int]bool{5: true, 61: true, 65: false, 71: true, 80: true, 81: why == ""} {
@@ -116,23 +116,23 @@ func TestUnknown(t *testing.T) {
 			}
 		}
 	}
-	inAnHour := Options{Dir: away(t), At: Point{Time: time.Now().Add(time.Hour)}}
+	inAnHour := Options{Dir: historyWithGap(t), At: Point{Time: time.Now().Add(time.Hour)}}
 	if _, _, err := Tree(t.Context(), inAnHour); !errors.Is(err, ErrFuture) {
 		t.Errorf("in an hour: %v", err)
 	}
 }
 
-// outages is a sink that collects outages, and stops at the point in time.
-type outages struct {
-	ready
+// outageSink is a sink that collects outages, and stops at the point in time.
+type outageSink struct {
+	stopAtPoint
 	all []hbasemodel.Outage
 }
 
-func (o *outages) Outage(outage hbasemodel.Outage) { o.all = append(o.all, outage) }
+func (o *outageSink) Outage(outage hbasemodel.Outage) { o.all = append(o.all, outage) }
 
 // A replay reports the outages that began before the point in time, in order, and no later ones.
-func TestOutage(t *testing.T) {
-	dir := away(t)
+func TestReplayReportsTheOutagesBeforeThePoint(t *testing.T) {
+	dir := historyWithGap(t)
 	runs(t, dir, history.Run{Since: second(0), Until: second(2), End: history.Running},
 		history.Run{Since: second(4), Until: second(62), End: history.Failed},
 		history.Run{Since: second(70), Until: second(80), End: history.Stopped})
@@ -143,7 +143,7 @@ func TestOutage(t *testing.T) {
 		q, err := New(Options{Dir: dir, At: Point{Time: second(at)}})
 		must(t, err)
 		ctx, stop := context.WithCancel(t.Context())
-		sink := &outages{ready: ready{&sourcetest.Mirror{}, q, stop}}
+		sink := &outageSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
 		if err := q.Follow(ctx, sink); !q.There() {
 			t.Fatal(err)
 		}
@@ -153,17 +153,17 @@ func TestOutage(t *testing.T) {
 	}
 }
 
-// leavers is a sink that collects departures, and stops at the point in time.
-type leavers struct {
-	ready
+// departureSink is a sink that collects departures, and stops at the point in time.
+type departureSink struct {
+	stopAtPoint
 	all []hbasemodel.Departure
 }
 
-func (l *leavers) Departed(d hbasemodel.Departure) { l.all = append(l.all, d) }
+func (l *departureSink) Departed(d hbasemodel.Departure) { l.all = append(l.all, d) }
 
 // Departures from before the replayed period are reported with the details that hquorum recorded.
-func TestLeft(t *testing.T) {
-	dir := away(t)
+func TestEarlierDeparturesKeepTheirDetails(t *testing.T) {
+	dir := historyWithGap(t)
 	// Purge the beginning of the history.
 	must(t, os.Rename(filepath.Join(dir, "version-2", "snapshot.0"), filepath.Join(dir, "gone")))
 	must(t, os.Remove(filepath.Join(dir, "version-2", "log.0")))
@@ -180,7 +180,7 @@ func TestLeft(t *testing.T) {
 	q, err := New(Options{Dir: dir, Roots: []string{"/hbase"}})
 	must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
-	sink := &leavers{ready: ready{&sourcetest.Mirror{}, q, stop}}
+	sink := &departureSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
 	if err := q.Follow(ctx, sink); !q.There() {
 		t.Fatal(err)
 	}
@@ -192,7 +192,7 @@ func TestLeft(t *testing.T) {
 
 // Changes are complete only from the end of a gap on, unless an outage explains the gap. The state during an
 // outage is unknown, whatever the log says.
-func TestHole(t *testing.T) {
+func TestChangesAreCompleteOnlyAfterAnUnexplainedGap(t *testing.T) {
 	for name, c := range map[string]struct {
 		runs  []history.Run
 		since time.Time
@@ -203,7 +203,7 @@ func TestHole(t *testing.T) {
 			{Since: second(70), Until: second(80), End: history.Stopped},
 		}, second(1)},
 	} {
-		dir := away(t)
+		dir := historyWithGap(t)
 		if c.runs != nil {
 			runs(t, dir, c.runs...)
 			_, _, err := Tree(t.Context(), Options{Dir: dir, At: Point{Time: second(30)}})

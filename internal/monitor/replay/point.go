@@ -13,6 +13,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file parses a point in time: a zxid, a Unix time, a relative time such as "2h ago", or a date.
+
 // Point is a point in time, given as a time or as a transaction. The zero value means the last known transaction.
 type Point struct {
 	Time time.Time
@@ -66,7 +68,7 @@ func Parse(text string, now time.Time) (Point, error) {
 	case plain == "now":
 		at = now
 	default:
-		d := date{now: now, zone: now.Location()}
+		d := dateParser{now: now, zone: now.Location()}
 		for _, word := range strings.Fields(text) {
 			if err := d.read(word); err != nil {
 				return Point{}, fmt.Errorf("%q: %w", text, err)
@@ -159,29 +161,29 @@ func unitOf(name string) (time.Duration, bool) {
 	return 0, false
 }
 
-// date collects a day, a time of day and a zone from words in any order. Logs, date, journalctl and Java each
+// dateParser collects a day, a time of day and a zone from words in any order. Logs, date, journalctl and Java each
 // use a different order.
-type date struct {
+type dateParser struct {
 	now  time.Time
 	zone *time.Location
 
-	year, day   int
-	month       time.Month
-	back        int // days before today: 1 is yesterday
-	named       bool
-	weekday     string
-	clock       time.Time // only its time of day is used
-	clocked     bool
-	afternoon   string // am or pm
-	abbreviated string // the zone's abbreviation, such as CET
-	offset      bool   // the zone was given as an offset, which overrides an abbreviation
+	year, day        int
+	month            time.Month
+	daysBack         int // days before today: 1 is yesterday
+	relativeDay      bool
+	weekday          string
+	clock            time.Time // only its time of day is used
+	hasClock         bool
+	meridiem         string // am or pm
+	zoneAbbreviation string // the zone's abbreviation, such as CET
+	hasOffset        bool   // the zone was given as an offset, which overrides an abbreviation
 }
 
 // clockLayouts lists the formats of a time of day. Those with seconds also accept a fraction.
 var clockLayouts = []string{"15:04", "15:04:05", "3:04pm", "3:04:05pm", "3pm"}
 
 // read parses one word. It ignores case, except in the names of zones.
-func (d *date) read(word string) error {
+func (d *dateParser) read(word string) error {
 	word = strings.TrimRight(word, ".,;")
 	plain := strings.ToLower(word)
 	switch plain {
@@ -190,15 +192,15 @@ func (d *date) read(word string) error {
 	case "at":
 		return nil
 	case "today", "yesterday":
-		if d.dated() {
+		if d.hasDate() {
 			return ErrPoint
 		}
-		if d.named = true; plain == "yesterday" {
-			d.back = 1
+		if d.relativeDay = true; plain == "yesterday" {
+			d.daysBack = 1
 		}
 		return nil
 	case "am", "pm":
-		d.afternoon = plain
+		d.meridiem = plain
 		return nil
 	}
 	if day, clock, both := strings.Cut(plain, "t"); both && len(day) == len(time.DateOnly) { // ISO 8601
@@ -234,25 +236,27 @@ func (d *date) read(word string) error {
 }
 
 // setDay sets the parts of the date that are not 0. It fails if one of them is already set.
-func (d *date) setDay(year int, month time.Month, day int) error {
-	if d.named || year != 0 && d.year != 0 || month != 0 && d.month != 0 || day != 0 && d.day != 0 {
+func (d *dateParser) setDay(year int, month time.Month, day int) error {
+	if d.relativeDay || year != 0 && d.year != 0 || month != 0 && d.month != 0 || day != 0 && d.day != 0 {
 		return ErrPoint
 	}
 	d.year, d.month, d.day = d.year+year, d.month+month, d.day+day
 	return nil
 }
 
-func (d *date) dated() bool { return d.named || d.year != 0 || d.month != 0 || d.day != 0 }
+func (d *dateParser) hasDate() bool {
+	return d.relativeDay || d.year != 0 || d.month != 0 || d.day != 0
+}
 
 // readClock parses a time of day, which may end in a zone, and reports whether it succeeded.
-func (d *date) readClock(word string) bool {
+func (d *dateParser) readClock(word string) bool {
 	clock, zone := word, ""
 	if i := strings.IndexAny(word, "+-z"); i > 0 {
 		clock, zone = word[:i], word[i:]
 	}
 	for _, form := range clockLayouts {
-		if t, err := time.Parse(form, clock); err == nil && !d.clocked {
-			d.clock, d.clocked = t, true
+		if t, err := time.Parse(form, clock); err == nil && !d.hasClock {
+			d.clock, d.hasClock = t, true
 			return zone == "" || d.setZone(zone) == nil
 		}
 	}
@@ -263,14 +267,14 @@ func (d *date) readClock(word string) bool {
 var browserZone = regexp.MustCompile(`^(?:GMT|UTC)([+-])(\d\d?)(:\d\d)?$`)
 
 // setZone parses a zone: an offset, a name such as Europe/Berlin, or an abbreviation.
-func (d *date) setZone(zone string) error {
+func (d *dateParser) setZone(zone string) error {
 	offset := strings.ToUpper(zone)
 	if m := browserZone.FindStringSubmatch(offset); m != nil {
 		offset = fmt.Sprintf("%s%02s%s", m[1], m[2], m[3])
 	}
 	for _, form := range []string{"Z07:00", "Z0700", "Z07"} {
 		if t, err := time.Parse(form, offset); err == nil {
-			d.offset = true
+			d.hasOffset = true
 			if _, offset := t.Zone(); offset != 0 {
 				d.zone = time.FixedZone("", offset)
 			} else {
@@ -287,42 +291,42 @@ func (d *date) setZone(zone string) error {
 		d.zone = named
 		return nil
 	}
-	if d.abbreviated != "" || len(zone) < 3 || len(zone) > 5 ||
+	if d.zoneAbbreviation != "" || len(zone) < 3 || len(zone) > 5 ||
 		strings.Trim(strings.ToUpper(zone), "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != "" {
 		return ErrPoint
 	}
-	d.abbreviated = strings.ToUpper(zone)
+	d.zoneAbbreviation = strings.ToUpper(zone)
 	return nil
 }
 
 // complete reports whether the words so far identify a moment.
-func (d *date) complete() bool {
+func (d *dateParser) complete() bool {
 	switch {
 	case d.day == 0 && (d.year != 0 || d.month != 0), // a year or a month alone
 		d.day != 0 && d.month == 0,
-		d.afternoon != "" && !d.clocked:
+		d.meridiem != "" && !d.hasClock:
 		return false
 	}
-	return d.dated() || d.clocked || d.weekday != ""
+	return d.hasDate() || d.hasClock || d.weekday != ""
 }
 
 // time returns the moment that the words describe.
-func (d *date) time() (time.Time, error) {
+func (d *dateParser) time() (time.Time, error) {
 	if !d.complete() {
 		return time.Time{}, ErrPoint
 	}
-	if d.offset {
-		d.abbreviated = ""
+	if d.hasOffset {
+		d.zoneAbbreviation = ""
 	}
-	if d.abbreviated == "UTC" || d.abbreviated == "GMT" {
-		d.zone, d.abbreviated = time.UTC, ""
+	if d.zoneAbbreviation == "UTC" || d.zoneAbbreviation == "GMT" {
+		d.zone, d.zoneAbbreviation = time.UTC, ""
 	}
 	hour := d.clock.Hour()
-	if d.afternoon != "" {
+	if d.meridiem != "" {
 		if hour == 0 || hour > 12 {
 			return time.Time{}, ErrPoint
 		}
-		if hour %= 12; d.afternoon == "pm" {
+		if hour %= 12; d.meridiem == "pm" {
 			hour += 12
 		}
 	}
@@ -334,15 +338,15 @@ func (d *date) time() (time.Time, error) {
 	at := func(year, day int) time.Time {
 		return time.Date(year, month, day, hour, d.clock.Minute(), d.clock.Second(), d.clock.Nanosecond(), d.zone)
 	}
-	t := at(year, day-d.back)
+	t := at(year, day-d.daysBack)
 	switch { // fill in the missing parts with the most recent match
 	case d.day != 0 && d.year == 0 && t.After(d.now):
 		t = at(year-1, day)
-	case !d.dated() && d.weekday != "":
+	case !d.hasDate() && d.weekday != "":
 		for back := 0; t.Weekday().String() != d.weekday || t.After(d.now); back++ {
 			t = at(year, day-back)
 		}
-	case !d.dated() && t.After(d.now):
+	case !d.hasDate() && t.After(d.now):
 		t = at(year, day-1)
 	}
 	if d.day != 0 && time.Date(t.Year(), month, day, 12, 0, 0, 0, time.UTC).Day() != day {
@@ -356,15 +360,15 @@ func (d *date) time() (time.Time, error) {
 
 // applyAbbreviation interprets t in the zone that the abbreviation names, if there is one. That selects the
 // right hour of the two when the clocks go back.
-func (d *date) applyAbbreviation(t time.Time) (time.Time, error) {
-	if d.abbreviated == "" {
+func (d *dateParser) applyAbbreviation(t time.Time) (time.Time, error) {
+	if d.zoneAbbreviation == "" {
 		return t, nil
 	}
 	const form = "2006-01-02 15:04:05.999999999 "
-	named, err := time.ParseInLocation(form+"MST", t.Format(form)+d.abbreviated, d.zone)
+	named, err := time.ParseInLocation(form+"MST", t.Format(form)+d.zoneAbbreviation, d.zone)
 	if _, offset := named.Zone(); err != nil || offset == 0 && named.Location() != d.zone {
 		return t, fmt.Errorf("%s is not the local time zone, and is ambiguous: give the offset, such as +02:00",
-			d.abbreviated)
+			d.zoneAbbreviation)
 	}
 	return named, nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestParse(t *testing.T) {
+func TestParseAcceptsTimesAndZxidsAndRejectsTheRest(t *testing.T) {
 	zone := time.FixedZone("CET", 3600)
 	now := time.Date(2026, 3, 1, 9, 30, 0, 0, zone)
 	at := func(month time.Month, day, hour, minute, second int) Point {

@@ -18,29 +18,31 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file sends the clusters' znodes, their changes and their departures to an hbasemodel.Sink.
+
 // publisher sends the clusters in a tree to a sink.
 type publisher struct {
 	tree  *datatree.Tree
-	scope *clusters // that of tree
+	scope *clusterScope // the scope of tree
 	sink  hbasemodel.Sink
 	roots []string
 	// corrected is Options.Corrected.
 	corrected func(hbasemodel.Departure) hbasemodel.Departure
-	// chosen holds the parent znodes of the clusters that were discovered. It is used only if roots is empty.
-	chosen map[string]bool
+	// discovered holds the parent znodes of the clusters that were discovered. It is used only if roots is empty.
+	discovered map[string]bool
 	// children holds the number of children of each znode.
 	children map[znode.Path]int
-	// left is the result of reading.departures.
-	left map[record.Ephemeral]*record.Departure
+	// departures is the result of reading.departures.
+	departures map[record.Ephemeral]*record.Departure
 
-	positions positions
+	positions positionBuffer
 }
 
-func newPublisher(tree *datatree.Tree, scope *clusters, sink hbasemodel.Sink) *publisher {
+func newPublisher(tree *datatree.Tree, scope *clusterScope, sink hbasemodel.Sink) *publisher {
 	return &publisher{
 		tree: tree, scope: scope, sink: sink, roots: scope.o.Roots, corrected: scope.o.Corrected,
-		positions: positions{plain: map[znode.Path]*position{}},
-		chosen:    map[string]bool{}, children: map[znode.Path]int{},
+		positions:  positionBuffer{byPath: map[znode.Path]*position{}},
+		discovered: map[string]bool{}, children: map[znode.Path]int{},
 	}
 }
 
@@ -58,7 +60,7 @@ func (p *publisher) publishAll() {
 		if path != znode.Root {
 			p.children[path.Parent()]++
 		}
-		p.choose(path)
+		p.discover(path)
 	}
 	p.putAll(p.follows)
 }
@@ -100,7 +102,7 @@ func (p *publisher) publish(changes []datatree.Change) {
 func (p *publisher) publishDepartures(changes []datatree.Change) {
 	for i := range changes {
 		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && znodepaths.Noted(string(c.Path), p.roots) {
-			p.publishDeparture(departed(*c, p.left))
+			p.publishDeparture(departureOf(*c, p.departures))
 		}
 	}
 }
@@ -109,7 +111,7 @@ func (p *publisher) publishChange(c *datatree.Change) {
 	switch c.Kind {
 	case record.ZnodeCreated:
 		p.children[c.Path.Parent()]++
-		found := p.choose(c.Path)
+		found := p.discover(c.Path)
 		if found && p.children[c.Path.Parent()] > 1 { // finding its siblings takes a pass over the whole tree
 			p.putAll(func(path znode.Path) bool { return znodepaths.Within(string(path), string(c.Path.Parent())) })
 			return
@@ -121,8 +123,8 @@ func (p *publisher) publishChange(c *datatree.Change) {
 		if p.follows(c.Path) {
 			p.sink.Delete(string(c.Path), int64(p.tree.Zxid))
 		}
-		delete(p.chosen, string(c.Path))
-		delete(p.positions.plain, c.Path)
+		delete(p.discovered, string(c.Path))
+		delete(p.positions.byPath, c.Path)
 		p.put(c.Path.Parent())
 	case record.DataSet, record.ACLSet:
 		p.put(c.Path)
@@ -130,31 +132,31 @@ func (p *publisher) publishChange(c *datatree.Change) {
 	}
 }
 
-// choose checks whether the existing znode at path marks its parent as a cluster, and if so follows the parent.
+// discover checks whether the existing znode at path identifies its parent as a cluster, and if so follows the parent.
 // It reports whether the parent was not followed before.
-func (p *publisher) choose(path znode.Path) bool {
+func (p *publisher) discover(path znode.Path) bool {
 	if len(p.roots) > 0 || !marksParent(path) {
 		return false
 	}
 	above := path.Parent()
-	told := p.follows(above)
-	p.chosen[string(above)] = true
-	return !told
+	wasFollowed := p.follows(above)
+	p.discovered[string(above)] = true
+	return !wasFollowed
 }
 
 // follows reports whether the sink receives the znode at path.
 func (p *publisher) follows(path znode.Path) bool {
 	for above := path; above != znode.Root; above = above.Parent() {
-		if p.chosen[string(above)] {
+		if p.discovered[string(above)] {
 			return true
 		}
 	}
 	return slices.ContainsFunc(p.roots, func(r string) bool { return znodepaths.Within(string(path), r) })
 }
 
-// departed returns why an ephemeral znode was deleted. It prefers the entry in known, and falls back on what
+// departureOf returns why an ephemeral znode was deleted. It prefers the entry in known, and falls back on what
 // the transaction shows.
-func departed(c datatree.Change, known map[record.Ephemeral]*record.Departure) hbasemodel.Departure {
+func departureOf(c datatree.Change, known map[record.Ephemeral]*record.Departure) hbasemodel.Departure {
 	life := record.EphemeralOf(c.Path, c.Old.Node)
 	if why := known[life]; why != nil {
 		return departure(life, why)
@@ -178,10 +180,10 @@ func departure(life record.Ephemeral, why *record.Departure) hbasemodel.Departur
 	return d
 }
 
-// publishLeft sends the departures that hquorum recorded from since on, and before the given time.
-func (p *publisher) publishLeft(since, before time.Time) {
+// publishEarlierDepartures sends the departures that hquorum recorded from since on, and before the given time.
+func (p *publisher) publishEarlierDepartures(since, before time.Time) {
 	var all []hbasemodel.Departure
-	for life, why := range p.left {
+	for life, why := range p.departures {
 		if why.Left >= since.UnixMilli() && why.Left < before.UnixMilli() && p.follows(life.Path) {
 			all = append(all, departure(life, why))
 		}
@@ -194,12 +196,13 @@ func (p *publisher) publishLeft(since, before time.Time) {
 	}
 }
 
-// positions holds back the positions in replication queues until the sink gets something else. They are most of what
-// HBase writes, and only the last one matters: a write that replaces one well-formed position with another is no event.
-type positions struct {
-	// plain has the WALs that were last published with a well-formed position.
-	plain map[znode.Path]*position
-	due   []*position
+// positionBuffer holds back updates of the positions in replication queues until the sink gets something else. They are
+// most of what HBase writes, and only the last one matters, because replacing one valid position with another causes no
+// event.
+type positionBuffer struct {
+	// byPath has the WALs that were last published with a well-formed position.
+	byPath map[znode.Path]*position
+	due    []*position
 }
 
 type position struct {
@@ -208,9 +211,10 @@ type position struct {
 	due  bool // last is not published yet
 }
 
-// holdBack reports whether a write to path, which has left the znode n, can wait for publishPositions.
-func (p *positions) holdBack(path znode.Path, n *datatree.Node) bool {
-	known := p.plain[path]
+// holdBack buffers a write to path if it can wait for publishPositions, and reports whether it did. n is the znode
+// after the write.
+func (p *positionBuffer) holdBack(path znode.Path, n *datatree.Node) bool {
+	known := p.byPath[path]
 	if known == nil || n == nil || n.Czxid != known.last.Czxid || !isPosition(n.Data) {
 		return false
 	}
@@ -229,12 +233,12 @@ func (p *publisher) publishPositions() {
 	p.positions.due = p.positions.due[:0]
 }
 
-// notePosition notes that the sink has got the znode n at path.
+// notePosition records whether the znode n, which was just sent to the sink, is a WAL with a valid position.
 func (p *publisher) notePosition(path znode.Path, n *datatree.Node) {
 	if isPosition(n.Data) && p.isWAL(path) {
-		p.positions.plain[path] = &position{path: path, last: *n}
+		p.positions.byPath[path] = &position{path: path, last: *n}
 	} else {
-		delete(p.positions.plain, path)
+		delete(p.positions.byPath, path)
 	}
 }
 

@@ -30,7 +30,8 @@ type Options struct {
 	At        Point
 	// Since, if set, makes the replay begin no later than that. It always covers the day before At.
 	Since time.Time
-	// KeepDepartures is for how long before At the departures are listed that precede the replay: a week if it is 0.
+	// KeepDepartures is how far back from At departures are listed, even if they precede the replay. The default is a
+	// week.
 	KeepDepartures time.Duration
 	// Roots are the parent znodes of the clusters. If it is empty, the clusters are discovered.
 	Roots []string
@@ -38,7 +39,7 @@ type Options struct {
 	Kind string
 	// Corrected, if set, adds to a departure what has become known since the files were written.
 	Corrected func(hbasemodel.Departure) hbasemodel.Departure
-	// MaxBytes, if set, limits the memory of the znodes that one question holds. More is an error.
+	// MaxBytes, if set, limits the memory for the znodes of one query. A query that needs more fails.
 	MaxBytes int64
 	// Log receives debug messages about unreadable data that did not prevent an answer.
 	Log zerolog.Logger
@@ -48,23 +49,24 @@ type Options struct {
 type Quorum struct {
 	o Options
 
-	excerpting chan struct{} // capacity 1
-	excerpt    *excerpt      // the last one, or nil; a writer holds both excerpting and mu
+	excerptLock chan struct{} // a semaphore of capacity 1, held while an excerpt is looked up or read
+	excerpt     *excerpt      // the last one, or nil; a writer holds both excerptLock and mu
 
-	later protections
+	laterACLs laterACLs
 
+	// mu guards the fields below. Only Follow changes tree, and it holds mu while it applies a transaction.
 	mu    sync.Mutex
 	tree  *datatree.Tree // nil until the replay begins
-	scope *clusters      // that of tree
+	scope *clusterScope  // the scope of tree
 	now   time.Time      // the replay's clock
 	end   time.Time      // the point in time, as soon as it is known
 	last  znode.Zxid     // the last transaction at or before end; 0 if the logs have none
-	// complete is when the replay began, if it had to leave out earlier changes.
-	complete time.Time
+	// completeSince is the time at which the replay began if it had to leave out earlier changes, and otherwise zero.
+	completeSince time.Time
 	// children holds the names below each znode. It is nil until the first Read after the replay.
-	children map[znode.Path][]string
-	there    bool
-	author   hbasemodel.Author // the author of the last transaction applied to tree
+	children     map[znode.Path][]string
+	reachedPoint bool              // Follow has reached end
+	author       hbasemodel.Author // the author of the last transaction applied to tree
 }
 
 var _ hbasemodel.Quorum = (*Quorum)(nil)
@@ -77,7 +79,7 @@ func New(o Options) (*Quorum, error) {
 	}
 	o.Roots = clean
 	_, err = persistence.Open(o.Dir, persistence.Options{Logs: o.Logs, Log: o.Log})
-	return &Quorum{o: o, excerpting: make(chan struct{}, 1)}, err
+	return &Quorum{o: o, excerptLock: make(chan struct{}, 1)}, err
 }
 
 // Now returns the time that Follow has reached. It stops at the point that q shows.
@@ -91,11 +93,11 @@ func (q *Quorum) Now() time.Time {
 func (q *Quorum) There() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.there
+	return q.reachedPoint
 }
 
-// again makes r end at the point that Follow has reached.
-func (q *Quorum) again(r *reading) (err error) {
+// resumeAtPoint makes r end at the point that Follow has reached.
+func (q *Quorum) resumeAtPoint(r *reading) (err error) {
 	q.set(func() { r.end, r.last = q.end, q.last })
 	r.runs, err = history.Covered(q.o.historyDir())
 	return err
@@ -119,7 +121,7 @@ func (q *Quorum) Bytes() (bytes int64) {
 func (q *Quorum) CompleteSince() time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.complete
+	return q.completeSince
 }
 
 // Logbook implements incident.LogHolder.
@@ -132,7 +134,7 @@ func (q *Quorum) About(context.Context) (hbasemodel.About, error) {
 	return hbasemodel.About{Kind: cmp.Or(q.o.Kind, "zookeeper"), KeepsDepartures: true}, nil
 }
 
-// Author implements hbasemodel.Attributor. It knows only the transaction that is being published.
+// Author implements sourceapi.Attributor. It knows only the transaction that is being published.
 func (q *Quorum) Author(zxid int64) (hbasemodel.Author, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -160,7 +162,7 @@ func (q *Quorum) read(ctx context.Context, path string, whole bool) (hbasemodel.
 	if !q.There() {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w yet: the files are being read", path, hbasemodel.ErrNotTold)
 	}
-	n, names, held := q.held(p, whole)
+	n, names, held := q.lookUp(p, whole)
 	if !held {
 		e, err := q.excerptWith(ctx, p, whole)
 		if err != nil {
@@ -176,12 +178,12 @@ func (q *Quorum) read(ctx context.Context, path string, whole bool) (hbasemodel.
 	return Znode(p, n, len(names)), names, nil
 }
 
-// held returns the znode at p, or nil, if Follow's tree can tell.
-func (q *Quorum) held(p znode.Path, whole bool) (n *datatree.Node, names []string, held bool) {
+// lookUp returns the znode at p, or nil, from Follow's tree. held is false if p is outside that tree's scope.
+func (q *Quorum) lookUp(p znode.Path, whole bool) (n *datatree.Node, names []string, held bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !whole {
-		return q.tree.Node(p), nil, q.scope.covers(p) || q.scope.above[p]
+		return q.tree.Node(p), nil, q.scope.covers(p) || q.scope.ancestors[p]
 	}
 	if q.children == nil {
 		q.children = q.tree.Children()
@@ -241,11 +243,11 @@ func Znode(p znode.Path, n *datatree.Node, children int) hbasemodel.Znode {
 	return z
 }
 
-// Was implements hbasemodel.Historian.
+// Was implements sourceapi.Historian.
 func (q *Quorum) Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) error {
 	o := q.o
 	o.At = Point{Time: at}
-	scope := newClusters(ctx, &o)
+	scope := newClusterScope(ctx, &o)
 	var tree *datatree.Tree
 	err := o.readPoint(ctx, func(r *reading) (err error) {
 		tree, err = r.tree(ctx, scope.loader(r))
@@ -284,59 +286,60 @@ func (r *reading) tree(ctx context.Context, load loader) (last *datatree.Tree, e
 	return last, err
 }
 
-// protections are the znodes that were protected after a point in time.
-type protections struct {
-	mu      sync.Mutex
-	paths   map[znode.Path]bool
-	reached znode.Zxid // the last transaction that has been read
-	read    time.Time  // when that was
+// laterACLs tracks the znodes that got a restrictive ACL after the point in time. mu guards all fields, and is locked
+// before Quorum.mu.
+type laterACLs struct {
+	mu         sync.Mutex
+	paths      map[znode.Path]bool
+	lastZxid   znode.Zxid // the last transaction that has been read
+	lastReadAt time.Time  // when the logs were last read
 }
 
-// ProtectedLater reports whether an ACL was set on path after the point in time that kept visitors out. It also reports
+// ProtectedLater reports whether, after the point in time, path got an ACL that keeps visitors out. It also reports
 // true if it cannot read the logs. Call it only after Follow has reached that point.
 //
-// present describes the znode that is at path now, or is nil. If that was there at the point already, its own ACL
-// decides, and the answer is false.
+// present describes the znode that is at path now, or is nil. If that znode already existed at the point in time, its
+// current ACL decides, and the result is false.
 func (q *Quorum) ProtectedLater(ctx context.Context, path string, present *hbasemodel.Stat) bool {
 	var stayed bool
 	q.set(func() { stayed = present != nil && present.Czxid <= int64(q.tree.Zxid) && !present.Ctime.After(q.end) })
 	if stayed {
 		return false
 	}
-	p := &q.later
+	p := &q.laterACLs
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.read) > pollInterval {
-		q.set(func() { p.reached = max(p.reached, q.last) })
-		// The caller may be reading the files, and have the last slot.
-		if q.o.readAtOnce(ctx, func(r *reading) error { return p.readOn(ctx, r.files) }) != nil {
+	if time.Since(p.lastReadAt) > pollInterval {
+		q.set(func() { p.lastZxid = max(p.lastZxid, q.last) })
+		// The caller may already be reading the files, and hold the last of readSlots.
+		if q.o.readWithoutSlot(ctx, func(r *reading) error { return p.catchUp(ctx, r.files) }) != nil {
 			return true
 		}
-		p.read = time.Now()
+		p.lastReadAt = time.Now()
 	}
 	return p.paths[znode.Path(path)]
 }
 
-// readOn reads the transactions that it has not seen yet. What gaps and damage have taken stays unknown.
-func (p *protections) readOn(ctx context.Context, files *persistence.Archive) error {
+// catchUp reads the transactions after p.lastZxid. ACLs that were set in a gap or in a damaged file stay unknown.
+func (p *laterACLs) catchUp(ctx context.Context, files *persistence.Archive) error {
 	if p.paths == nil {
 		p.paths = map[znode.Path]bool{}
 	}
 	setsACL := func(txn *datatree.Txn) bool { return txn.Op == proto.OpSetACL || txn.Op == proto.OpMulti }
 	for {
-		err := files.Scan(p.reached, setsACL, func(txn *datatree.Txn) bool {
+		err := files.Scan(p.lastZxid, setsACL, func(txn *datatree.Txn) bool {
 			for at, acl := range txn.NewACLs() {
 				if !withoutChildren(at, &datatree.Node{Node: record.Node{ACL: acl}}).Public() {
 					p.paths[znode.Path(strings.Clone(string(at)))] = true
 				}
 			}
-			p.reached = txn.Zxid
+			p.lastZxid = txn.Zxid
 			return ctx.Err() == nil
 		})
 		var gap *persistence.Gap
 		switch {
-		case errors.As(err, &gap) && gap.Next.Zxid > p.reached:
-			p.reached = gap.Next.Zxid
+		case errors.As(err, &gap) && gap.Next.Zxid > p.lastZxid:
+			p.lastZxid = gap.Next.Zxid
 		case err == nil, errors.Is(err, datatree.ErrDamaged):
 			return ctx.Err()
 		default:

@@ -17,6 +17,12 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file reads the snapshots and logs up to a point in time, despite gaps, damaged files, and clocks that were set
+// back.
+//
+// When a server's tree goes back to an earlier zxid, as after a restore, its files so far are set aside. Each such set
+// of files is a branch, and the current files are the last branch.
+
 // maxAhead limits the search for the last transaction before a time. The search stops after this many
 // transactions with later times, although a clock that was set back could put an earlier one after them.
 const maxAhead = 10_000
@@ -32,13 +38,13 @@ type reading struct {
 	o     Options
 	files *persistence.Archive
 	runs  []history.Run
-	// earlier has the branches before files. abandoned means that another one follows.
+	// earlier has the branches that precede files. abandoned means that files is not the last branch.
 	earlier   []*persistence.Archive
 	abandoned bool
 	end       time.Time
 	last      znode.Zxid // the last transaction at or before end; 0 if the logs have none
-	// skipped is the time from which transactions are skipped because there are too many. It is zero if none are.
-	skipped time.Time
+	// skippedFrom is the time from which transactions are skipped because there are too many. It is zero if none are.
+	skippedFrom time.Time
 }
 
 // maxAttempts is how often read tries when files are deleted while it reads them.
@@ -78,11 +84,11 @@ func (o Options) read(ctx context.Context, answer func(*reading) error) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return o.readAtOnce(ctx, answer)
+	return o.readWithoutSlot(ctx, answer)
 }
 
-// readAtOnce is like read, and does not wait for a slot.
-func (o Options) readAtOnce(ctx context.Context, answer func(*reading) error) (err error) {
+// readWithoutSlot is like read, and does not wait for a slot.
+func (o Options) readWithoutSlot(ctx context.Context, answer func(*reading) error) (err error) {
 	bug := supervisor.Of(ctx, o.Log).Part("past").Do(ctx, func(context.Context) { err = o.readFiles(answer) })
 	return cmp.Or(bug, err)
 }
@@ -102,8 +108,8 @@ func (o Options) readFiles(answer func(*reading) error) (err error) {
 	return err
 }
 
-// departures returns why ephemeral znodes are gone, where hquorum knew more than its transactions show. It covers the
-// time from since to the point, and a margin for servers whose clocks differ.
+// departures returns the recorded reasons for the deletion of ephemeral znodes, which have more detail than the
+// transactions. It covers the time from since to the point in time, plus a margin for servers whose clocks differ.
 func (r *reading) departures(since time.Time) map[record.Ephemeral]*record.Departure {
 	left, err := history.Departures(r.o.historyDir(), since.Add(-LookBack), r.end.Add(LookBack))
 	if err != nil { // they only add detail
@@ -117,14 +123,14 @@ func (r *reading) resolve(ctx context.Context, at Point) (err error) {
 	var txn *datatree.Txn
 	switch {
 	case r.abandoned && r.inOutage(at.Time):
-		return refuse("%w: this server recorded nothing at %s", ErrNotRecorded, at.Time)
+		return timeErrorf("%w: this server recorded nothing at %s", ErrNotRecorded, at.Time)
 	case !at.Time.IsZero():
 		if len(r.runs) == 0 {
 			err = r.checkNotFuture(at.Time)
 		}
 		if err == nil {
 			r.end = at.Time
-			r.last, err = r.lastBy(ctx, at.Time)
+			r.last, err = r.lastTxnBy(ctx, at.Time)
 		}
 		return err
 	case at.Zxid != 0 && at.Zxid < r.files.Oldest():
@@ -152,14 +158,14 @@ func (r *reading) checkNotFuture(at time.Time) error {
 	}
 	last, err := r.files.Last()
 	if err == nil && (last == nil || at.After(time.UnixMilli(last.Time))) {
-		err = refuse("%s is %w", at, ErrFuture)
+		err = timeErrorf("%s is %w", at, ErrFuture)
 	}
 	return err
 }
 
-// lastBy returns the last transaction made at or before end, or 0 if the logs have none. If a clock was set
+// lastTxnBy returns the last transaction made at or before end, or 0 if the logs have none. If a clock was set
 // back, some transactions before that one have later times.
-func (r *reading) lastBy(ctx context.Context, end time.Time) (last znode.Zxid, err error) {
+func (r *reading) lastTxnBy(ctx context.Context, end time.Time) (last znode.Zxid, err error) {
 	from, err := r.files.LogAt(end)
 	if err != nil {
 		return 0, err
@@ -182,14 +188,14 @@ func (r *reading) lastBy(ctx context.Context, end time.Time) (last znode.Zxid, e
 	if gap := (*persistence.Gap)(nil); errors.As(err, &gap) && gap.Next.Time > end.UnixMilli() {
 		err = nil // unless end lies in the gap, and changes before it may be missing
 		if r.inOutage(end) || end.After(gap.Until) && !r.covered(end) {
-			err = refuse("%w: the changes between %s and %s are not in any log",
+			err = timeErrorf("%w: the changes between %s and %s are not in any log",
 				ErrNotRecorded, gap.Until, time.UnixMilli(gap.Next.Time))
 		}
 	}
 	return last, err
 }
 
-// loader returns what a question needs of the tree of the last snapshot at or before a transaction.
+// A loader loads the last snapshot at or before a transaction, limited to the znodes that a query needs.
 type loader func(from znode.Zxid) (*datatree.Tree, error)
 
 // loader returns the loader of the znodes in scope, or of all znodes if that is nil.
@@ -271,18 +277,18 @@ func (r *reading) apply(ctx context.Context, tree *datatree.Tree, each func(*dat
 // treeTime returns the time of a whole tree, which is never after the point in time. It returns ErrNotRecorded if the
 // tree is newer than that point.
 func (r *reading) treeTime(tree *datatree.Tree) (time.Time, error) {
-	made := madeAt(r.files, tree)
+	made := snapshotTime(r.files, tree)
 	switch {
 	case !made.After(r.end):
 		return made, nil
 	case tree.Zxid > r.last:
-		return made, refuse("%w: the history goes back to %s", ErrNotRecorded, made)
+		return made, timeErrorf("%w: the history goes back to %s", ErrNotRecorded, made)
 	}
 	return r.end, nil // the clock has been set back since
 }
 
-// firstBy returns the first time in the transactions after zxid that is not after r.end, or else r.end.
-func (r *reading) firstBy(zxid znode.Zxid) time.Time {
+// firstTimeAfter returns the first time in the transactions after zxid that is not after r.end, or else r.end.
+func (r *reading) firstTimeAfter(zxid znode.Zxid) time.Time {
 	first := r.end
 	_ = r.files.Scan(zxid, datatree.Headers, func(txn *datatree.Txn) bool { // the replay reports errors
 		if txn.Time > r.end.UnixMilli() {
@@ -294,8 +300,8 @@ func (r *reading) firstBy(zxid znode.Zxid) time.Time {
 	return first
 }
 
-// firstFrom returns the time of the first transaction at or after zxid, or the zero time if the files have none.
-func firstFrom(files *persistence.Archive, zxid znode.Zxid) (at time.Time) {
+// timeOfFirstTxn returns the time of the first transaction at or after zxid, or the zero time if the files have none.
+func timeOfFirstTxn(files *persistence.Archive, zxid znode.Zxid) (at time.Time) {
 	err := files.Scan(max(zxid-1, 0), datatree.Headers, func(txn *datatree.Txn) bool {
 		at = time.UnixMilli(txn.Time)
 		return false
@@ -306,10 +312,10 @@ func firstFrom(files *persistence.Archive, zxid znode.Zxid) (at time.Time) {
 	return at
 }
 
-// madeAt returns the time of the last transaction in a snapshot's tree. For a new tree it returns the time of
+// snapshotTime returns the time of the last transaction in a snapshot's tree. For a new tree it returns the time of
 // the first transaction after it.
-func madeAt(files *persistence.Archive, tree *datatree.Tree) time.Time {
-	if at := firstFrom(files, tree.Zxid); !at.IsZero() {
+func snapshotTime(files *persistence.Archive, tree *datatree.Tree) time.Time {
+	if at := timeOfFirstTxn(files, tree.Zxid); !at.IsZero() {
 		return at
 	}
 	return time.UnixMilli(tree.Written()) // the log of that time is gone
@@ -330,14 +336,15 @@ func (o Options) branches() (all []*persistence.Archive, err error) {
 	return append(all, current), err
 }
 
-// branchOf returns the index of the newest branch that has a point. If none has it, reading that branch says why.
+// branchOf returns the index of the newest branch that contains the point. If none does, it returns one whose reading
+// fails with the right error.
 func branchOf(all []*persistence.Archive, at Point) int {
 	newest := len(all) - 1
 	if newest == 0 || at == (Point{}) {
 		return newest
 	}
 	for i, files := range slices.Backward(all) {
-		if has(files, at) {
+		if branchHasPoint(files, at) {
 			return i
 		}
 	}
@@ -347,8 +354,8 @@ func branchOf(all []*persistence.Archive, at Point) int {
 	return 0
 }
 
-// has reports whether the files have the point's transaction, or have begun by its time. Errors count as no.
-func has(files *persistence.Archive, at Point) (found bool) {
+// branchHasPoint reports whether the files have the point's transaction, or have begun by its time. Errors count as no.
+func branchHasPoint(files *persistence.Archive, at Point) (found bool) {
 	if !at.Time.IsZero() {
 		log, _ := files.LogAt(at.Time)
 		return log != 0
@@ -360,8 +367,8 @@ func has(files *persistence.Archive, at Point) (found bool) {
 	return found
 }
 
-// eachEarlier calls use with a reading of each branch that precedes r's and ends after since, oldest first. Those
-// only add what has led to the point in time, so their errors are logged.
+// eachEarlier calls use with a reading of each branch that precedes r's and ends after since, oldest first. These
+// branches only add background to the point in time, so their errors are logged and not returned.
 func (r *reading) eachEarlier(since time.Time, use func(*reading) error) {
 	for _, files := range r.earlier {
 		last, err := files.Last()
@@ -374,22 +381,22 @@ func (r *reading) eachEarlier(since time.Time, use func(*reading) error) {
 	}
 }
 
-// refusal is an error that names times. A reader in another zone can write them anew.
-type refusal struct {
+// timeError is an error whose message contains times, which a client in another time zone can format again.
+type timeError struct {
 	format string
 	args   []any
 }
 
-// refuse is like fmt.Errorf, and writes each time.Time with Format.
-func refuse(format string, args ...any) error { return &refusal{format, args} }
+// timeErrorf is like fmt.Errorf, and formats each time.Time with Format.
+func timeErrorf(format string, args ...any) error { return &timeError{format, args} }
 
-func (r *refusal) Error() string { return r.with(Format).Error() }
-func (r *refusal) Unwrap() error { return errors.Unwrap(r.with(Format)) }
+func (r *timeError) Error() string { return r.render(Format).Error() }
+func (r *timeError) Unwrap() error { return errors.Unwrap(r.render(Format)) }
 
-// Words returns the message, with each time as write returns it.
-func (r *refusal) Words(write func(time.Time) string) string { return r.with(write).Error() }
+// Words returns the message, with each time formatted by write.
+func (r *timeError) Words(write func(time.Time) string) string { return r.render(write).Error() }
 
-func (r *refusal) with(write func(time.Time) string) error {
+func (r *timeError) render(write func(time.Time) string) error {
 	args := slices.Clone(r.args)
 	for i, arg := range args {
 		if t, is := arg.(time.Time); is {

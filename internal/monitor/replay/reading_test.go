@@ -130,7 +130,7 @@ func TestClockCorrectedAtRestart(t *testing.T) {
 // restoredTwice extends the history of away. The tree goes back to zxid 3 at second 100, and to 2 at second 200. One
 // write follows each time.
 func restoredTwice(t *testing.T) (dir string) {
-	dir = away(t)
+	dir = historyWithGap(t)
 	all := []history.Run{{Since: second(0), Until: second(62)}, {Since: second(70), Until: second(80)}}
 	for i, zxid := range []znode.Zxid{3, 2} {
 		at := 100 * (i + 1)
@@ -176,7 +176,7 @@ func TestReplayBeginsInEarlierBranches(t *testing.T) {
 	q, err := New(Options{Dir: restoredTwice(t)})
 	must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
-	sink := &outages{ready: ready{&sourcetest.Mirror{}, q, stop}}
+	sink := &outageSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
 	err = q.Follow(ctx, sink)
 	if !q.There() || len(sink.all) != 3 {
 		t.Errorf("got the outages %v, %v; want one before the restores, and one for each", sink.all, err)
@@ -185,7 +185,7 @@ func TestReplayBeginsInEarlierBranches(t *testing.T) {
 
 func TestOnlyATreeThatWentBackAbandonsFiles(t *testing.T) {
 	for zxid, want := range map[znode.Zxid]int{11: 1, 12: 0, 13: 0} {
-		dir := away(t)
+		dir := historyWithGap(t)
 		must(t, persistence.AbandonAfter(dir, zxid))
 		if got := persistence.Abandoned(dir); len(got) != want {
 			t.Errorf("a tree at %d has abandoned %q; want %d directories", zxid, got, want)

@@ -11,6 +11,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 )
 
+// This file implements Follow. It loads a snapshot from before the point in time, applies the transaction log up to
+// that point, and sends each change to the sink, with a simulated clock.
+
 const (
 	// LookBack is the period before the point that is replayed, to find departures and events.
 	LookBack = 24 * time.Hour
@@ -26,7 +29,7 @@ const Events = 1 << 15
 // until ctx ends. The sink can call Now to learn when each change happened.
 func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	err := q.o.readPoint(ctx, func(r *reading) error {
-		q.set(func() { q.end, q.last, q.there, q.complete = r.end, r.last, false, time.Time{} })
+		q.set(func() { q.end, q.last, q.reachedPoint, q.completeSince = r.end, r.last, false, time.Time{} })
 		since := r.end.Add(-LookBack)
 		if !q.o.Since.IsZero() && q.o.Since.Before(since) {
 			since = q.o.Since
@@ -37,7 +40,7 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 		})
 		played, err := q.replaySince(ctx, r, since, sink)
 		if err == nil {
-			played.arrive()
+			played.finish()
 		}
 		return err
 	})
@@ -48,7 +51,8 @@ func (q *Quorum) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	return ctx.Err()
 }
 
-// replaySince publishes the changes of one branch from since on, unless they are too many.
+// replaySince publishes the changes of one branch from since on. It skips the oldest ones if the logs exceed
+// maxReplayBytes.
 func (q *Quorum) replaySince(
 	ctx context.Context, r *reading, since time.Time, sink hbasemodel.Sink,
 ) (played *replay, err error) {
@@ -57,22 +61,23 @@ func (q *Quorum) replaySince(
 		return nil, err
 	}
 	if within := r.files.Within(from, r.last, maxReplayBytes); within > from {
-		if r.skipped = firstFrom(r.files, max(from, r.files.Oldest())); r.skipped.Before(since) {
-			r.skipped = since
+		if r.skippedFrom = timeOfFirstTxn(r.files, max(from, r.files.Oldest())); r.skippedFrom.Before(since) {
+			r.skippedFrom = since
 		}
 		from = within
 	}
 	keptSince := slices.MinFunc([]time.Time{since, r.end.Add(-cmp.Or(q.o.KeepDepartures, record.KeepDepartures))},
 		time.Time.Compare)
 	left := r.departures(keptSince)
-	var failed error // with the previous tree
-	scope := newClusters(ctx, &q.o)
+	var failed error // the error with the previous snapshot
+	scope := newClusterScope(ctx, &q.o)
 	err = r.fromSnapshot(from, scope.loader(r), func(tree *datatree.Tree) error {
 		played = &replay{
 			q: q, publisher: newPublisher(tree, scope, sink), outages: outagesOf(r.runs), keptSince: keptSince,
-			skipped: r.skipped, partial: r.unexplained(failed, tree) || failed == nil && !r.skipped.IsZero(),
+			skippedFrom: r.skippedFrom,
+			partial:     r.hasUnexplainedGap(failed, tree) || failed == nil && !r.skippedFrom.IsZero(),
 		}
-		if played.left = left; len(r.runs) > 0 { // in ZooKeeper's files, only the logs tell of earlier departures
+		if played.departures = left; len(r.runs) > 0 { // in ZooKeeper's files, only the logs record earlier departures
 			played.since = since
 		}
 		failed = played.play(ctx, r)
@@ -92,7 +97,7 @@ func (r *replay) play(ctx context.Context, files *reading) error {
 			return err
 		}
 		if !made.Before(files.end) { // the clock may have been ahead
-			made = files.firstBy(tree.Zxid)
+			made = files.firstTimeAfter(tree.Zxid)
 		}
 		if !made.Before(r.since) {
 			r.begin(made)
@@ -106,27 +111,27 @@ func (r *replay) play(ctx context.Context, files *reading) error {
 	return err
 }
 
-// arrive moves on from the last change to the point in time.
-func (r *replay) arrive() {
+// finish advances the clock from the last change to the point in time, and marks that point as reached.
+func (r *replay) finish() {
 	r.advance(r.q.end)
 	r.publishOutages(r.q.end)
-	r.q.set(func() { r.q.there = true })
+	r.q.set(func() { r.q.reachedPoint = true })
 	r.ready(r.q.end)
 }
 
-// replay advances a Quorum's clock and publishes its changes.
+// replay advances a Quorum's clock and publishes its changes. It belongs to the goroutine of Follow.
 type replay struct {
 	*publisher
-	q       *Quorum
-	outages []hbasemodel.Outage // not published yet
-	skipped time.Time           // reading.skipped
-	partial bool                // changes before the tree are left out
-	// The changes before since are applied without being published. Of their departures, those before keptSince are
-	// forgotten.
+	q           *Quorum
+	outages     []hbasemodel.Outage // not published yet
+	skippedFrom time.Time           // see reading.skippedFrom
+	partial     bool                // changes before the tree are left out
+	// Changes before since are applied without being published. Their departures are still published, but only from
+	// keptSince on.
 	since, keptSince time.Time
 
-	begun bool // the tree was published
-	pace  pace
+	begun    bool // the tree was published
+	schedule readySchedule
 }
 
 // begin publishes the tree.
@@ -134,19 +139,19 @@ func (r *replay) begin(at time.Time) {
 	at = r.clamp(at)
 	r.q.set(func() {
 		if r.q.now = at; r.partial {
-			r.q.complete = at
+			r.q.completeSince = at
 		}
 	})
 	r.publishAll()
-	r.publishLeft(r.keptSince, at)
-	r.begun, r.pace = true, pace{began: at, end: r.q.end, readyAt: at, changed: at}
+	r.publishEarlierDepartures(r.keptSince, at)
+	r.begun, r.schedule = true, readySchedule{began: at, end: r.q.end, lastReadyAt: at, lastChangeAt: at}
 	r.outages = slices.DeleteFunc(r.outages, func(o hbasemodel.Outage) bool {
 		return !o.Until.IsZero() && o.Until.Before(at)
 	})
 	r.ready(at)
-	if sink, wants := r.sink.(hbasemodel.OutageSink); wants && r.skipped.Before(at) && !r.skipped.IsZero() {
-		sink.Outage(hbasemodel.Outage{From: r.skipped, Until: at, Skipped: true})
-		r.skipped = time.Time{}
+	if sink, wants := r.sink.(hbasemodel.OutageSink); wants && r.skippedFrom.Before(at) && !r.skippedFrom.IsZero() {
+		sink.Outage(hbasemodel.Outage{From: r.skippedFrom, Until: at, Skipped: true})
+		r.skippedFrom = time.Time{}
 	}
 }
 
@@ -155,7 +160,7 @@ func (r *replay) ready(at time.Time) {
 	r.q.set(func() { r.q.now = at })
 	r.publishPositions()
 	r.sink.Ready(int64(r.tree.Zxid), at)
-	r.pace.readyAt = at
+	r.schedule.lastReadyAt = at
 	r.publishOutages(at)
 }
 
@@ -184,12 +189,12 @@ func (r *replay) clamp(at time.Time) time.Time {
 // advance moves the clock towards until, through a period without changes.
 func (r *replay) advance(until time.Time) {
 	for r.begun {
-		next, changed := r.pace.next()
+		next, changed := r.schedule.next()
 		if !next.Before(until) {
 			return
 		}
 		if changed {
-			r.pace.calls++
+			r.schedule.calls++
 		}
 		r.ready(next)
 	}
@@ -215,7 +220,7 @@ func (r *replay) apply(txn *datatree.Txn) {
 	case r.begun:
 		r.publishOutages(at)
 		if r.publish(changes); len(changes) > 0 {
-			r.pace.changed = at
+			r.schedule.lastChangeAt = at
 		}
 	case r.tree.Whole() && !at.Before(r.since):
 		r.begin(at)
@@ -234,29 +239,29 @@ const (
 	idleSteps = 30
 	// minReadyInterval is the shortest replayed time between two calls of Ready.
 	minReadyInterval = time.Second
-	// maxReadyCalls limits the calls of Ready that follow changes, because each one examines all clusters. They
+	// maxReadyCalls limits the calls of Ready that follow changes, because each one evaluates all clusters. They
 	// are spread over the replayed time. initialReadyCalls more are available from the start.
 	maxReadyCalls, initialReadyCalls = 1000, 100
 )
 
-// pace decides when a replay next calls the sink's Ready, which marks a consistent state. The calls come one
+// readySchedule decides when a replay next calls the sink's Ready, which marks a consistent state. The calls come one
 // second after a change, then after two, four and so on, so that the sink sees which states last, and for how
 // long.
-type pace struct {
-	began, end time.Time // the replayed period
-	readyAt    time.Time // when Ready was last called
-	changed    time.Time // when the tree last changed
-	calls      int       // number of calls that followed changes
+type readySchedule struct {
+	began, end   time.Time // the replayed period
+	lastReadyAt  time.Time // when Ready was last called
+	lastChangeAt time.Time // when the tree last changed
+	calls        int       // number of calls that followed changes
 }
 
 // next returns the time of the next call, and whether a change is the reason for it.
-func (p *pace) next() (at time.Time, changed bool) {
-	usual := p.readyAt.Add(max(minReadyInterval, p.end.Sub(p.readyAt)/idleSteps))
-	from := p.readyAt
-	if p.changed.After(from) {
-		from = p.changed
+func (p *readySchedule) next() (at time.Time, changed bool) {
+	usual := p.lastReadyAt.Add(max(minReadyInterval, p.end.Sub(p.lastReadyAt)/idleSteps))
+	from := p.lastReadyAt
+	if p.lastChangeAt.After(from) {
+		from = p.lastChangeAt
 	}
-	soon := from.Add(max(minReadyInterval, from.Sub(p.changed)))
+	soon := from.Add(max(minReadyInterval, from.Sub(p.lastChangeAt)))
 	played := float64(from.Sub(p.began)) / float64(max(p.end.Sub(p.began), 1))
 	if p.calls < initialReadyCalls+int(maxReadyCalls*played) && soon.Before(usual) {
 		return soon, true

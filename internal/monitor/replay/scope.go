@@ -16,10 +16,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// errTooLarge means that a question needs more memory than Options.MaxBytes.
+// This file has the datatree.Scopes that limit which znodes a query keeps in memory: clusterScope for the HBase
+// clusters, and excerpt for any other znode.
+
+// errTooLarge means that a query needs more memory than Options.MaxBytes.
 var errTooLarge = errors.New("the answer needs too much memory")
 
-// budget ends a reading that nobody awaits, or whose tree has grown too large.
+// budget stops a reading when its context ends, or when its tree has grown too large.
 type budget struct {
 	ctx context.Context
 	o   *Options
@@ -36,21 +39,21 @@ func (b budget) allow(bytes int64) error {
 	return b.ctx.Err()
 }
 
-// spare returns how much a reading may hold of znodes that it has not proved to need.
-func (o *Options) spare() int64 { return cmp.Or(o.MaxBytes/4, 256<<20) }
+// optionalBytes returns how much memory a reading may use for znodes that it may turn out not to need.
+func (o *Options) optionalBytes() int64 { return cmp.Or(o.MaxBytes/4, 256<<20) }
 
-// clusters is the scope of a question about HBase: the clusters' znodes, those above them, and the names of all
-// ephemeral znodes, which the sessions list.
-type clusters struct {
+// clusterScope is the scope of a query about HBase: the clusters' znodes, their ancestors, and the names of all
+// ephemeral znodes, which Sessions lists.
+type clusterScope struct {
 	budget
-	parents, above map[znode.Path]bool
-	longest        int // the length of the longest parent
+	parents, ancestors map[znode.Path]bool
+	longest            int // the length of the longest parent
 	// found collects the parents of other clusters. It is nil unless they are being discovered.
 	found map[znode.Path]bool
 }
 
-func newClusters(ctx context.Context, o *Options) *clusters {
-	c := &clusters{budget: budget{ctx, o}, parents: map[znode.Path]bool{}, above: map[znode.Path]bool{}}
+func newClusterScope(ctx context.Context, o *Options) *clusterScope {
+	c := &clusterScope{budget: budget{ctx, o}, parents: map[znode.Path]bool{}, ancestors: map[znode.Path]bool{}}
 	for _, parent := range o.Roots {
 		c.add(znode.Path(parent))
 	}
@@ -60,9 +63,9 @@ func newClusters(ctx context.Context, o *Options) *clusters {
 	return c
 }
 
-func (c *clusters) add(parent znode.Path) {
+func (c *clusterScope) add(parent znode.Path) {
 	c.parents[parent], c.longest = true, max(c.longest, len(parent))
-	addAncestors(c.above, parent)
+	addAncestors(c.ancestors, parent)
 }
 
 func addAncestors(set map[znode.Path]bool, p znode.Path) {
@@ -72,7 +75,7 @@ func addAncestors(set map[znode.Path]bool, p znode.Path) {
 }
 
 // covers reports whether p is the parent of a cluster, or below one.
-func (c *clusters) covers(p znode.Path) bool {
+func (c *clusterScope) covers(p znode.Path) bool {
 	for end := 1; end <= min(len(p), c.longest); end++ {
 		if (end == 1 || end == len(p) || p[end] == '/') && c.parents[p[:end]] {
 			return true
@@ -82,13 +85,13 @@ func (c *clusters) covers(p znode.Path) bool {
 }
 
 // Holds implements datatree.Scope.
-func (c *clusters) Holds(p znode.Path, ephemeral bool) datatree.Extent {
+func (c *clusterScope) Holds(p znode.Path, ephemeral bool) datatree.Extent {
 	if c.covers(p) {
 		return datatree.Full
 	}
 	c.discover(p)
 	switch {
-	case len(p) < c.longest && c.above[p]:
+	case len(p) < c.longest && c.ancestors[p]:
 		return datatree.Full
 	case ephemeral:
 		return datatree.Stub
@@ -96,23 +99,23 @@ func (c *clusters) Holds(p znode.Path, ephemeral bool) datatree.Extent {
 	return datatree.Nothing
 }
 
-// discover notes the cluster that the znode at p marks, if any.
-func (c *clusters) discover(p znode.Path) {
+// discover records the parent of p as a new cluster, if p is a znode by which clusters are recognized.
+func (c *clusterScope) discover(p znode.Path) {
 	if c.found != nil && marksParent(p) && !c.covers(p) {
 		c.found[p.Parent()] = true
 	}
 }
 
-// marksParent reports whether the znode at p makes its parent that of a cluster.
+// marksParent reports whether the znode at p shows that its parent is the parent znode of a cluster.
 func marksParent(p znode.Path) bool {
 	above, name := p.Parent(), p.Name()
 	return znodepaths.MarkedAt(string(above), func(mark string) bool { return mark == name }) &&
 		above != znode.Root && !znodepaths.Within(string(above), "/"+znodepaths.Reserved)
 }
 
-// loader returns the loader of the clusters that exist at any time from a snapshot to the end of r. A cluster may
-// have znodes before it has a mark, so it must be known from the start.
-func (c *clusters) loader(r *reading) loader {
+// loader returns the loader of the clusters that exist at any time from a snapshot to the end of r. A cluster may have
+// znodes before it can be recognized, so all clusters must be discovered before the replay begins.
+func (c *clusterScope) loader(r *reading) loader {
 	if len(c.o.Roots) > 0 {
 		return r.loader(c)
 	}
@@ -133,8 +136,8 @@ func (c *clusters) loader(r *reading) loader {
 	}
 }
 
-// discoverInLogs discovers the clusters that are marked after a transaction.
-func (c *clusters) discoverInLogs(r *reading, after znode.Zxid) {
+// discoverInLogs discovers the clusters that first become recognizable after the given transaction.
+func (c *clusterScope) discoverInLogs(r *reading, after znode.Zxid) {
 	mayCreate := func(txn *datatree.Txn) bool { return txn.Op != proto.OpSetData }
 	_ = r.files.Scan(after, mayCreate, func(txn *datatree.Txn) bool { // the replay reports errors
 		for p, kind := range txn.Paths() {
@@ -146,50 +149,51 @@ func (c *clusters) discoverInLogs(r *reading, after znode.Zxid) {
 	})
 }
 
-// excerpt is the scope of a question about one znode outside the clusters: that znode and the names of its children.
-// As far as they fit, it adds the children of other znodes, in the order in which a walk is likely to ask for them.
+// excerpt is the scope of a query about one znode outside the clusters: that znode and the names of its children. As
+// far as memory allows, it adds the children of other znodes, in the order in which a walk of the tree is likely to ask
+// for them.
 type excerpt struct {
 	budget
-	asked znode.Path
-	depth int   // of asked
-	spare int64 // the size from which lists of children are left out
-	cut   *rank // the first list that is left out, or nil
-	// above has the ancestors of asked and of all ephemeral znodes, whose ACLs say who may see those.
-	above map[znode.Path]bool
+	target           znode.Path
+	depth            int       // of target
+	maxOptionalBytes int64     // the size from which lists of children are left out
+	cut              *listRank // the first list that is left out, or nil
+	// ancestors has the ancestors of target and of all ephemeral znodes, because their ACLs decide who may see those.
+	ancestors map[znode.Path]bool
 
 	tree     *datatree.Tree
 	children map[znode.Path][]string
 }
 
-// rank is the place of a znode's list of children in an excerpt.
-type rank struct {
+// listRank is the priority of a znode's list of children in an excerpt. The lists that sort last are dropped first.
+type listRank struct {
 	group, depth int
 	path         znode.Path
 }
 
-// The groups of a rank.
+// The groups of a listRank, by their position relative to the excerpt's target.
 const (
-	subtree = iota
-	ancestors
-	following
-	preceding
+	groupSubtree = iota
+	groupAncestors
+	groupFollowing
+	groupPreceding
 )
 
-func (r rank) compare(other rank) int {
+func (r listRank) compare(other listRank) int {
 	return cmp.Or(cmp.Compare(r.group, other.group), cmp.Compare(r.depth, other.depth), cmp.Compare(r.path, other.path))
 }
 
 func depthOf(p znode.Path) int { return strings.Count(strings.TrimSuffix(string(p), "/"), "/") }
 
-func (e *excerpt) rank(p znode.Path) rank {
-	r := rank{following, depthOf(p), p}
+func (e *excerpt) rank(p znode.Path) listRank {
+	r := listRank{groupFollowing, depthOf(p), p}
 	switch {
-	case znodepaths.Within(string(p), string(e.asked)):
-		r.group = subtree
-	case znodepaths.Within(string(e.asked), string(p)):
-		r.group, r.depth = ancestors, -r.depth
-	case r.compare(rank{following, e.depth, e.asked}) < 0:
-		r.group = preceding
+	case znodepaths.Within(string(p), string(e.target)):
+		r.group = groupSubtree
+	case znodepaths.Within(string(e.target), string(p)):
+		r.group, r.depth = groupAncestors, -r.depth
+	case r.compare(listRank{groupFollowing, e.depth, e.target}) < 0:
+		r.group = groupPreceding
 	}
 	return r
 }
@@ -200,9 +204,9 @@ func (e *excerpt) lists(p znode.Path) bool { return e.cut == nil || e.rank(p).co
 // Holds implements datatree.Scope.
 func (e *excerpt) Holds(p znode.Path, _ bool) datatree.Extent {
 	switch {
-	case p == e.asked, p == znode.Root, e.lists(p.Parent()):
+	case p == e.target, p == znode.Root, e.lists(p.Parent()):
 		return datatree.Full
-	case p.Parent() == e.asked, e.above[p]:
+	case p.Parent() == e.target, e.ancestors[p]:
 		return datatree.Stub
 	}
 	return datatree.Nothing
@@ -210,23 +214,23 @@ func (e *excerpt) Holds(p znode.Path, _ bool) datatree.Extent {
 
 // Check implements datatree.Scope.
 func (e *excerpt) Check(t *datatree.Tree) error {
-	if t.Bytes() > e.spare && e.lists(e.asked) {
+	if t.Bytes() > e.maxOptionalBytes && e.lists(e.target) {
 		e.narrow(t)
 	}
 	return e.budget.Check(t)
 }
 
-// narrow leaves out the last lists, so that there is room to grow again.
+// narrow drops the lists of children with the lowest priority, so that the tree has room to grow again.
 func (e *excerpt) narrow(t *datatree.Tree) {
-	sizes := map[rank]int64{}
+	sizes := map[listRank]int64{}
 	for p, n := range t.All() {
 		if e.lists(p.Parent()) {
 			sizes[e.rank(p.Parent())] += n.Bytes(p)
 		}
 	}
-	room := e.spare * 3 / 4
-	e.cut = new(e.rank(e.asked)) // if no list is to blame
-	for _, r := range slices.SortedFunc(maps.Keys(sizes), rank.compare) {
+	room := e.maxOptionalBytes * 3 / 4
+	e.cut = new(e.rank(e.target)) // in case all lists fit
+	for _, r := range slices.SortedFunc(maps.Keys(sizes), listRank.compare) {
 		if room -= sizes[r]; room < 0 {
 			e.cut = &r
 			break
@@ -235,41 +239,41 @@ func (e *excerpt) narrow(t *datatree.Tree) {
 	t.Trim()
 }
 
-// has reports whether the excerpt can answer Read for the znode at p, or else Peek.
+// has reports whether the excerpt can answer Read (if whole is set) or Peek for the znode at p.
 func (e *excerpt) has(p znode.Path, whole bool) bool {
 	held := e.Holds(p, false)
 	if !whole {
 		return held != datatree.Nothing
 	}
-	return p == e.asked || held == datatree.Full && e.lists(p)
+	return p == e.target || held == datatree.Full && e.lists(p)
 }
 
 // excerptWith returns the last excerpt if it has p, and otherwise reads a new one.
 func (q *Quorum) excerptWith(ctx context.Context, p znode.Path, whole bool) (*excerpt, error) {
 	select {
-	case q.excerpting <- struct{}{}:
-		defer func() { <-q.excerpting }()
+	case q.excerptLock <- struct{}{}:
+		defer func() { <-q.excerptLock }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	if q.excerpt != nil && q.excerpt.has(p, whole) {
 		return q.excerpt, nil
 	}
-	e := &excerpt{budget: budget{ctx, &q.o}, asked: p, depth: depthOf(p), above: map[znode.Path]bool{}}
-	if e.spare = q.o.spare(); q.excerpt != nil { // this may be a walk, which should not read the files too often
-		e.spare *= 3
+	e := &excerpt{budget: budget{ctx, &q.o}, target: p, depth: depthOf(p), ancestors: map[znode.Path]bool{}}
+	if e.maxOptionalBytes = q.o.optionalBytes(); q.excerpt != nil {
+		e.maxOptionalBytes *= 3 // this may be a walk, which should not read the files too often
 	}
-	addAncestors(e.above, p)
+	addAncestors(e.ancestors, p)
 	q.set(func() {
 		q.excerpt = nil
 		for id := range q.tree.Sessions {
 			for owned := range q.tree.Ephemerals(id) {
-				addAncestors(e.above, owned)
+				addAncestors(e.ancestors, owned)
 			}
 		}
 	})
-	err := q.o.readAtOnce(ctx, func(r *reading) (err error) { // the caller may hold a slot: see Changes
-		if err := q.again(r); err != nil {
+	err := q.o.readWithoutSlot(ctx, func(r *reading) (err error) { // the caller may hold a slot: see Changes
+		if err := q.resumeAtPoint(r); err != nil {
 			return err
 		}
 		e.tree, err = r.tree(ctx, r.loader(e))

@@ -88,7 +88,7 @@ func (s *states) events() []hbasemodel.Event {
 
 // wholePublisher returns a publisher whose scope is everything.
 func wholePublisher(t *testing.T, tree *datatree.Tree, o Options, sink hbasemodel.Sink) *publisher {
-	scope := newClusters(t.Context(), &o)
+	scope := newClusterScope(t.Context(), &o)
 	scope.add(znode.Root)
 	return newPublisher(tree, scope, sink)
 }
@@ -216,7 +216,7 @@ func (h *randomHistory) checkChanges(t *testing.T, q *Quorum) {
 	_, err := q.SomeChanges(t.Context(), of, only, selector(&gotSeen), collect)
 	must(t, err)
 
-	whole := &historian{
+	whole := &changeReader{
 		of: of, selects: selector(&wantSeen), each: func(c sourceapi.Change) { want = append(want, c) },
 	}
 	whole.o = &q.o
