@@ -47,7 +47,7 @@ func (c *candidacy) run(ctx context.Context) (*Term, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := c.stepOut(ctx); err != nil { // hold tries again
+		if err := c.leaveBackups(ctx); err != nil { // hold tries again
 			c.Log.Debug().Err(err).Str("master", c.master()).Msg(
 				"now the active master; will leave the queue and delete the backup znode later")
 		}

@@ -12,6 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkclient"
 )
 
+// This file deletes a candidacy's own znodes and queue entry, and the master znode of a predecessor at the same
+// address.
+
 // cleanUp removes everything that the candidacy has created and that may still exist. The caller may repeat it until
 // it succeeds. If one step fails, it still tries the others.
 func (c *candidacy) cleanUp(ctx context.Context) error {
@@ -20,8 +23,8 @@ func (c *candidacy) cleanUp(ctx context.Context) error {
 	return errors.Join(c.leaveQueue(ctx), c.removeMaster(ctx), c.removeBackup(ctx))
 }
 
-// stepOut removes the candidate from the queue and from the backup masters, once it is the active master.
-func (c *candidacy) stepOut(ctx context.Context) error {
+// leaveBackups removes the candidate from the queue and from the backup masters, once it is the active master.
+func (c *candidacy) leaveBackups(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Client.Timeout()/10)
 	defer cancel()
 	return errors.Join(c.leaveQueue(ctx), c.removeBackup(ctx))
@@ -72,8 +75,8 @@ func (c *candidacy) remove(ctx context.Context, path string, version int32) erro
 	return err
 }
 
-// removePredecessor deposes a predecessor before queueing, so that nobody has to wait for
-// its session.
+// removePredecessor deletes the master znode of an earlier process at this address before the candidate joins the
+// queue, so that nobody has to wait for that process's session to expire.
 func (c *candidacy) removePredecessor(ctx context.Context) error {
 	return persist(ctx, func() error {
 		s, err := c.get(ctx, c.master())
@@ -88,7 +91,7 @@ func (c *candidacy) removePredecessor(ctx context.Context) error {
 	})
 }
 
-// depose deletes the master's znode s if it is that of an earlier process at the candidate's address
+// depose deletes the master znode s if it belongs to an earlier process at the candidate's address
 // (blockUntilBecomingActiveMaster in HBase's ActiveMasterManager).
 func (c *candidacy) depose(ctx context.Context, s zkclient.Observation) (deposed bool, err error) {
 	if s.Stat == nil || c.mine(s) {
@@ -105,9 +108,9 @@ func (c *candidacy) depose(ctx context.Context, s zkclient.Observation) (deposed
 	return true, c.remove(ctx, c.master(), s.Stat.Version)
 }
 
-// mayReplace reports whether the candidate may delete s, a znode that has its address. The session's own, of an
-// earlier campaign, would stay for ever. Another session's may belong to a living copy of the same job: only a
-// cluster's master has its address to itself.
+// mayReplace reports whether the candidate may delete s, a master znode with the candidate's address. A znode that this
+// session left in an earlier campaign may always be deleted, or it would stay for ever. Another session's znode may
+// belong to a live copy of the same job, because only the master of a cluster is sure to have its address to itself.
 func (c *candidacy) mayReplace(ctx context.Context, s zkclient.Observation) (bool, error) {
 	switch {
 	case s.Stat.EphemeralOwner == c.Client.ID():

@@ -18,10 +18,10 @@ const renewals = 5
 // quorum has answered a request of the session. So a candidate that is dead or cut off blocks the others no longer
 // than its session would.
 type lease struct {
-	o     Options
-	id    clientv3.LeaseID
-	ttl   time.Duration
-	until time.Time // the lease is valid at least until then
+	o          Options
+	id         clientv3.LeaseID
+	ttl        time.Duration
+	validUntil time.Time // the lease is valid at least until then
 
 	ctx    context.Context // ends when the lease may have expired
 	cancel context.CancelFunc
@@ -38,23 +38,23 @@ func newLease(ctx context.Context, o Options) (*lease, error) {
 		return nil, err
 	}
 	l := &lease{o: o, id: granted.ID, ttl: time.Duration(granted.TTL) * time.Second, done: make(chan struct{})}
-	l.until = asked.Add(l.ttl)
+	l.validUntil = asked.Add(l.ttl)
 	l.ctx, l.cancel = context.WithCancel(ctx)
-	go l.keep()
+	go l.keepAlive()
 	return l, nil
 }
 
-// keep renews the lease until it is released, or may have expired.
-func (l *lease) keep() {
+// keepAlive renews the lease until it is released, or may have expired.
+func (l *lease) keepAlive() {
 	defer close(l.done)
 	defer l.cancel()
-	for timeouts.Sleep(l.ctx, max(l.o.Client.Timeout()/renewals, minRetryDelay)) == nil && l.prolong() {
+	for timeouts.Sleep(l.ctx, max(l.o.Client.Timeout()/renewals, minRetryDelay)) == nil && l.renewWithRetries() {
 	}
 }
 
-// prolong retries renew until it succeeds. It returns false if the lease has expired, or may have.
-func (l *lease) prolong() bool {
-	ctx, cancel := context.WithDeadline(l.ctx, l.until)
+// renewWithRetries retries renew until it succeeds. It returns false if the lease has expired, or may have.
+func (l *lease) renewWithRetries() bool {
+	ctx, cancel := context.WithDeadline(l.ctx, l.validUntil)
 	defer cancel()
 	for range attempts(ctx) {
 		if err := l.renew(ctx); err == nil || errors.Is(err, rpctypes.ErrLeaseNotFound) {
@@ -74,7 +74,7 @@ func (l *lease) renew(ctx context.Context) error {
 	asked := time.Now()
 	_, err := l.o.Etcd.KeepAliveOnce(ctx, l.id)
 	if err == nil {
-		l.until = asked.Add(l.ttl)
+		l.validUntil = asked.Add(l.ttl)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/shim"
 )
 
-func TestLost(t *testing.T) {
+func TestLostTermEndsWithItsReason(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		why  error
@@ -59,15 +59,15 @@ func TestLost(t *testing.T) {
 	}
 }
 
-// trusting is a client that overestimates its session timeout.
-type trusting struct{ election.Client }
+// longTimeoutClient is a client that overestimates its session timeout.
+type longTimeoutClient struct{ election.Client }
 
-func (c trusting) Timeout() time.Duration { return 3 * c.Client.Timeout() }
+func (c longTimeoutClient) Timeout() time.Duration { return 3 * c.Client.Timeout() }
 
 // If the quorum reports that the session has expired, the term ends without a period of doubt.
 func TestSessionExpired(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
-		a := r.candidate("a", 1, func(o *election.Options) { o.Client = trusting{o.Client} })
+		a := r.candidate("a", 1, func(o *election.Options) { o.Client = longTimeoutClient{o.Client} })
 		term := a.campaign(t.Context()).won(t)
 		a.line.set(true)
 		time.Sleep(timeout + time.Second)

@@ -17,7 +17,7 @@ import (
 const (
 	// jobTimeout is a job's session timeout. With one of ZooKeeper's ticks, that is a failover within 10 s.
 	jobTimeout = 8 * time.Second
-	// abandonAfter is for how many timeouts Run tries to resume a session.
+	// abandonAfter is the number of session timeouts for which Run tries to resume a session.
 	abandonAfter = 4
 )
 
@@ -32,7 +32,7 @@ const (
 // is not 0, this process must listen at it, on the address from which it connects, for as long as Run lasts. hquorum
 // then notices its death within a second.
 //
-// Other errors are that of ctx, ErrOptions, quorum.ErrOptions, and what the quorum refuses with.
+// Other errors are that of ctx, ErrOptions, quorum.ErrOptions, and the errors with which the quorum refuses a request.
 func Run(
 	ctx context.Context, q quorum.Options, parent string, port uint16, work func(context.Context, *Term) error,
 ) error {
@@ -115,8 +115,8 @@ func (j job) name() payload.ServerName {
 	return name
 }
 
-// closeIfLost closes a session that cannot be resumed for a long time. A quorum that has started empty would never say
-// that it has expired. It returns when the session has ended.
+// closeIfLost closes a session that cannot be resumed for a long time. A quorum that has started empty would never
+// report it as expired. It returns when the session has ended.
 func closeIfLost(session *quorum.Session) {
 	for session.Context().Err() == nil {
 		var lost <-chan time.Time

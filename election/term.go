@@ -127,7 +127,7 @@ func (t *Term) hold(closing, hbase context.Context) {
 		}
 		t.confirm(s.Asked)
 		doubt.Reset(time.Until(t.Deadline()))
-		if err := t.c.stepOut(t.ctx); err != nil {
+		if err := t.c.leaveBackups(t.ctx); err != nil {
 			t.c.Log.Debug().Err(err).Str("master", t.c.master()).Msg(
 				"cannot leave the queue or delete the backup znode; will retry")
 		}

@@ -7,39 +7,41 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// maxFullZnodes is the number of a cluster's znodes from which further backlog of replication is held in brief. The
-// views count that backlog, but do not list it.
+// This file stores a large replication backlog compactly, so that its znodes need little memory.
+
+// maxFullZnodes is the number of znodes in a cluster above which further replication backlog is stored as compactNodes.
+// The views count that backlog, but do not list it.
 const maxFullZnodes = 20_000
 
-// briefNode is all there is to know about an empty znode that has not changed since it was created.
-type briefNode struct {
+// compactNode holds all that is needed of an empty znode that has not changed since it was created.
+type compactNode struct {
 	czxid, ctime int64
 	access       Access
 	closed       bool
 }
 
-// isBacklog reports whether n is a file that waits for replication, and fits into a briefNode.
+// isBacklog reports whether n is a file that waits for replication, and fits into a compactNode.
 func (n *node) isBacklog() bool {
 	o := &n.origin
 	return (n.kind == znodes.KindQueueWAL || n.kind == znodes.KindHFileRef) &&
 		o.Length == 0 && o.Version == 0 && o.Session == 0 && !o.Hidden
 }
 
-// hold stores the znode at rel. If n is nil, it forgets the znode.
-func (c *cluster) hold(rel string, n *node) {
+// store stores the znode at rel, in either c.nodes or c.backlog. If n is nil, it removes the znode from both.
+func (c *cluster) store(rel string, n *node) {
 	delete(c.nodes, rel)
 	delete(c.backlog, rel)
 	switch {
 	case n == nil:
 	case len(c.nodes) >= maxFullZnodes && n.isBacklog():
-		c.backlog[rel] = briefNode{n.origin.Czxid, n.origin.Ctime.UnixMilli(), n.access, n.closed}
+		c.backlog[rel] = compactNode{n.origin.Czxid, n.origin.Ctime.UnixMilli(), n.access, n.closed}
 	default:
 		c.nodes[rel] = n
 	}
 }
 
-// held returns the znode at rel, or nil.
-func (c *cluster) held(rel string) *node {
+// lookUp returns the znode at rel, or nil.
+func (c *cluster) lookUp(rel string) *node {
 	b, brief := c.backlog[rel]
 	if !brief {
 		return c.nodes[rel]
@@ -51,7 +53,7 @@ func (c *cluster) held(rel string) *node {
 	return n
 }
 
-// listedWALs returns the WALs of a queue that are held in full, and the oldest of the others, in any order.
+// listedWALs returns the WALs of a queue that are stored in full, and the oldest of the compact ones, in any order.
 func (c *cluster) listedWALs(queue string) []WAL {
 	listed, oldest, czxid := []WAL{}, "", int64(0)
 	for rel := range c.children[queue] {
@@ -63,7 +65,7 @@ func (c *cluster) listedWALs(queue string) []WAL {
 		}
 	}
 	if oldest != "" {
-		listed = append(listed, walOf(c.held(oldest)))
+		listed = append(listed, walOf(c.lookUp(oldest)))
 	}
 	return listed
 }

@@ -8,17 +8,18 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Traffic is what clients did that deserves a look. Each list is bounded, with the
-// latest kept.
+// This file has what a quorum reports about its clients: their failed attempts, and their watches.
+
+// Traffic is the activity of clients that may point to a problem. Each list is bounded, and keeps the latest entries.
 type Traffic struct {
-	// Misses are reads of roots of clusters that are not there: a client with
-	// another zookeeper.znode.parent.
+	// Misses are reads of the znodes of a cluster that does not exist, as by a client with the wrong
+	// zookeeper.znode.parent.
 	Misses []Miss `json:"misses"`
-	// Refused are clients that came back for a session that had expired.
+	// Refused are the attempts to resume a session that had expired.
 	Refused []Refusal `json:"refused"`
 	// Openings counts the sessions opened from an address in the last minute.
 	Openings []AddressCount `json:"openings"`
-	// Mistakes keep crash detection paused, the oldest first.
+	// Mistakes are the false crash detections that keep crash detection paused, the oldest first.
 	Mistakes []Mistake `json:"mistakes,omitempty"`
 	// Rejections are the requests that a limit or a setting has refused: each session's latest one at each member.
 	Rejections []Rejection `json:"rejections,omitempty"`
@@ -50,7 +51,7 @@ type Rejection struct {
 	Last   time.Time `json:"last"`
 }
 
-// Mistake is a server that was taken for crashed and came back.
+// Mistake is a server that was declared crashed, but came back.
 type Mistake struct {
 	// Cluster is the parent of its cluster.
 	Cluster string `json:"cluster"`
@@ -60,7 +61,7 @@ type Mistake struct {
 	Returned time.Time `json:"returned"`
 }
 
-// Miss is a znode that was read and is not there.
+// Miss counts the reads of a znode that does not exist.
 type Miss struct {
 	Path    string    `json:"path"`
 	Address string    `json:"address"` // host of the client that asked last
@@ -68,7 +69,7 @@ type Miss struct {
 	Last    time.Time `json:"last"`
 }
 
-// Refusal is a session that was asked for after it had expired.
+// Refusal counts the attempts to resume a session after it had expired.
 type Refusal struct {
 	Session SessionID `json:"session"`
 	Address string    `json:"address"` // host:port
@@ -76,13 +77,13 @@ type Refusal struct {
 	Last    time.Time `json:"last"`
 }
 
-// AddressCount is a number of a client host's.
+// AddressCount is a count for one client host.
 type AddressCount struct {
 	Address string `json:"address"`
 	Count   int    `json:"count"`
 }
 
-// Watch is all that one session watches at one path.
+// Watch holds all the watches of one session on one path.
 type Watch struct {
 	Path    string    `json:"path"`
 	Session SessionID `json:"session"`

@@ -18,9 +18,9 @@ type cluster struct {
 	// deletion is the latest one.
 	deletion deletion
 
-	nodes    map[string]*node     // by path below the parent
-	backlog  map[string]briefNode // the same for those beyond maxFullZnodes
-	children paths[string]        // of those whose rows list them, by path
+	nodes    map[string]*node       // by path below the parent
+	backlog  map[string]compactNode // the same for those beyond maxFullZnodes
+	children paths[string]          // of those whose rows list them, by path
 	counts   map[znodes.Kind]int
 	serving  map[payload.ServerName]int // znodes of region servers that live
 	versions map[string]int             // of region servers
@@ -52,7 +52,7 @@ type cluster struct {
 	byKind map[znodes.Kind]interface{ invalidate(rel string) }
 
 	history *history
-	ending  ending // set by Model.shown
+	ending  ending // set by Model.clusterOrDeleted
 
 	// public is the latest publicCopy, or nil. Only such a copy has whole, which is its original, and secrecy.
 	public, whole *cluster
@@ -62,7 +62,7 @@ type cluster struct {
 func newCluster(parent string, chosen bool) *cluster {
 	c := &cluster{
 		parent: parent, chosen: chosen,
-		nodes: map[string]*node{}, backlog: map[string]briefNode{}, children: paths[string]{},
+		nodes: map[string]*node{}, backlog: map[string]compactNode{}, children: paths[string]{},
 		counts: map[znodes.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
 		hidden: map[string]int{}, closed: map[znodes.Kind]int{},
@@ -96,7 +96,7 @@ func newCluster(parent string, chosen bool) *cluster {
 	c.byKind[znodes.KindSplitRescan] = c.splits
 	c.procedures = newRowCache(c, support{
 		until: release{2, 6}, after: "snapshots and flushes are procedures of the master",
-		absent: "no snapshot or flush is in progress", homes: homes[znodes.KindProcedure],
+		absent: "no snapshot or flush is in progress", homes: viewRoots[znodes.KindProcedure],
 	}, c.procedure)
 	c.maintenance = znodeRows(c, znodes.KindMaintenance, support{absent: "no maintenance tool is running"},
 		c.maintaining)
@@ -120,16 +120,16 @@ func newCluster(parent string, chosen bool) *cluster {
 
 // set makes n the znode at rel, nil for none, and gives what was there before.
 func (c *cluster) set(rel string, n *node) (old *node) {
-	old = c.held(rel)
+	old = c.lookUp(rel)
 	switch {
 	case n != nil:
 		n.keepSince(old)
-		n.concealed = n.closed || len(c.closed) > 0 && anyUp(above(rel), c.isClosed)
+		n.concealed = n.closed || len(c.closed) > 0 && anyOnPath(above(rel), c.isClosed)
 	case old == nil:
 		return nil
 	}
 	c.public = nil
-	c.hold(rel, n)
+	c.store(rel, n)
 	c.index(old, -1)
 	c.index(n, +1)
 	c.resize(rel, old, n)

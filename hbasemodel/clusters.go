@@ -120,7 +120,7 @@ func (c *cluster) view(o Observed) *Cluster {
 		Parent:   c.parent, ID: as[payload.ClusterID](id).ID, Up: running != nil,
 		Versions: maps.Clone(c.versions), Counts: c.countInventory(c.kinds()),
 		IDOrigin: originOf(id), RunningOrigin: originOf(running),
-		Ended: c.ending.event, Unplanned: c.ending.unplanned, IntactZxid: c.ending.intact,
+		Ended: c.ending.event, Unplanned: c.ending.unplanned, IntactZxid: c.ending.intactZxid,
 		Hidden: slices.Sorted(maps.Keys(c.hidden)),
 	}
 	if p := c.history.probes; p != nil && p.Master != nil {

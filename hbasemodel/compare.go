@@ -58,7 +58,7 @@ func (b *eventBuilder) differences(before, now map[string]*node) {
 		b.change(n, nil)
 	}
 	order := func(n *node) int64 {
-		_, zxid := dated(old(n), n)
+		_, zxid := eventTime(old(n), n)
 		return zxid
 	}
 	slices.SortFunc(here, func(a, b *node) int {

@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
+// This file records the masters and region servers that have left. The source reports the cause of a departure
+// separately from the deletion of the znode, either before or after it, so the two are matched here.
+
 // Leaver is a master, backup master or region server whose znode is gone. A backup master that became active does not
 // count.
 type Leaver struct {
@@ -44,11 +47,11 @@ func (l *Leaver) Words() string {
 func (c *cluster) departures(o Observed) *View[Leaver] {
 	rows := c.history.view()
 	if c.whole != nil {
-		rows = c.publicLeavers(rows)
+		rows = c.publicDepartures(rows)
 	}
 	keeping := c.keeping(len(rows), support{absent: "no master or region server is known to have left"})
-	if len(c.history.latest()) >= maxLeavers {
-		keeping.Reason = "only the latest " + strconv.Itoa(maxLeavers) + " departures are listed"
+	if len(c.history.latest()) >= maxDepartures {
+		keeping.Reason = "only the latest " + strconv.Itoa(maxDepartures) + " departures are listed"
 	}
 	return &View[Leaver]{Observed: o, Rows: rows, Keeping: keeping}
 }
@@ -62,8 +65,8 @@ func roleAt(rel string) Role {
 	return ""
 }
 
-// explain records why a znode was deleted, or is about to be. It returns an event if the cause, or an abort, was
-// unknown until now.
+// explain records why a znode was deleted, or is about to be. It returns an event if this is the first news of the
+// cause, or of an abort.
 func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Event {
 	if d.Left.IsZero() {
 		d.Left = at
@@ -71,12 +74,12 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 	h := c.history
 	n, named := c.nodes[rel], roleAt(rel) != RoleMaster
 	if n != nil && n.key() == d.key() {
-		h.expected[rel] = d
+		h.pending[rel] = d
 		return nil
 	}
-	// Of a hidden znode only the path is known. That identifies a server if it has the start code.
+	// Only the path of a hidden znode is known. That identifies a server if it includes the start code.
 	if n != nil && n.anonymous() && named {
-		h.expected[rel] = d
+		h.pending[rel] = d
 	}
 	was := cmp.Or(h.departures[d.key()], &Leaver{})
 	if hidden := (&Departure{Path: d.Path}).key(); named && was.Cause == "" && h.departures[hidden] != nil {
@@ -87,7 +90,7 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 	if d.Czxid = cmp.Or(d.Czxid, was.Czxid); d == was.Departure {
 		return nil
 	}
-	row := c.leaver(rel, d, *was)
+	row := c.newDepartureRow(rel, d, *was)
 	h.put(row)
 	learned := was.Cause == CauseUnknown && row.Cause != CauseUnknown ||
 		was.Cause != "" && was.Exit == "" && row.Exit == ExitAborted
@@ -101,22 +104,22 @@ func (c *cluster) explain(rel string, d Departure, at time.Time, late bool) []Ev
 	}}
 }
 
-// left records that a znode is gone.
-func (c *cluster) left(n *node, at time.Time) *Leaver {
+// recordDeparture records that a znode is gone.
+func (c *cluster) recordDeparture(n *node, at time.Time) *Leaver {
 	d := Departure{
 		Path: n.origin.Path, Session: n.origin.Session, Since: n.origin.Ctime,
 		Left: at, Czxid: n.origin.Czxid, Cause: c.causeOf(n),
 	}
 	h := c.history
-	if told, is := h.expected[n.rel]; is && (told.key() == d.key() || n.anonymous()) {
-		d = told
+	if reported, is := h.pending[n.rel]; is && (reported.key() == d.key() || n.anonymous()) {
+		d = reported
 	} else if was := h.departures[d.key()]; was != nil && d.Cause == CauseUnknown {
 		d = was.Departure
 	}
-	delete(h.expected, n.rel)
+	delete(h.pending, n.rel)
 	d.Czxid = cmp.Or(d.Czxid, n.origin.Czxid)
 	drained := n.kind == znodes.KindRegionServer && c.nodes["draining/"+n.name] != nil
-	row := c.leaver(n.rel, d, Leaver{Server: masterServer(n), Drained: drained, origin: n.origin})
+	row := c.newDepartureRow(n.rel, d, Leaver{Server: masterServer(n), Drained: drained, origin: n.origin})
 	h.put(row)
 	return row
 }
@@ -133,8 +136,8 @@ func (c *cluster) causeOf(n *node) Cause {
 	return CauseUnknown
 }
 
-// leaver builds the row of a departure. It takes Server, Drained, origin and elected from known.
-func (c *cluster) leaver(rel string, d Departure, known Leaver) *Leaver {
+// newDepartureRow builds the row of a departure. It takes Server, Drained, origin and elected from known.
+func (c *cluster) newDepartureRow(rel string, d Departure, known Leaver) *Leaver {
 	l := &Leaver{Role: roleAt(rel), Server: known.Server, Departure: d, Drained: known.Drained, origin: known.origin}
 	// A backup master deletes its own znode only when it becomes active (ActiveMasterManager).
 	l.elected = known.elected || l.Role == RoleBackupMaster && d.Cause == CauseWithdrawn
@@ -163,14 +166,15 @@ func (c *cluster) ownerOf(s SessionID) payload.ServerName {
 }
 
 // Keeper returns the name to show for the server that kept the session, or "" if none is known.
-func (d *Departure) Keeper() string { return keeper(d.Member, d.Shim) }
+func (d *Departure) Keeper() string { return serverLabel(d.Member, d.Shim) }
 
 // Keeper returns the name to show for the server that keeps the session, or "" if none is known.
-func (s *Session) Keeper() string { return keeper(s.Member, s.Shim) }
+func (s *Session) Keeper() string { return serverLabel(s.Member, s.Shim) }
 
-// keeper prefers a member's name to its ID. An hquorum server draws a random ID of 16 hex digits at each start, which
-// means nothing to a reader. Other IDs do: a ZooKeeper's is its address, and an embedding program may choose its own.
-func keeper(name, id string) string {
+// serverLabel returns a member's name, or else its ID if that is meaningful. An hquorum server draws a random ID of 16
+// hex digits at each start, which means nothing to a reader. But a ZooKeeper server's ID is its address, and an
+// embedding program may choose its own.
+func serverLabel(name, id string) string {
 	if random := len(id) == 16 && strings.Trim(id, "0123456789abcdef") == ""; name != "" || random {
 		return name
 	}

@@ -136,7 +136,7 @@ func TestDepartures(t *testing.T) {
 			c.do(q)
 			same(t, "told", q.news(t, s), c.events...)
 			same(t, "left", leaverTexts(t, q.m), c.rows...)
-			if n := len(q.m.clusters["/hbase"].history.expected); n != 0 {
+			if n := len(q.m.clusters["/hbase"].history.pending); n != 0 {
 				t.Errorf("%d departures are expected", n)
 			}
 		})
@@ -208,7 +208,7 @@ func TestExpectedDepartures(t *testing.T) {
 	q.ready().write(aliveA, info("2.5.1"), 3)
 	q.m.Departed(q.departure(aliveA, CauseExpired))
 	q.delete(aliveA)
-	if n := len(q.m.clusters["/hbase"].history.expected); n != 0 {
+	if n := len(q.m.clusters["/hbase"].history.pending); n != 0 {
 		t.Errorf("%d departures are expected", n)
 	}
 	q.write(aliveA, info("2.5.1"), 3)
@@ -293,7 +293,7 @@ func TestTerms(t *testing.T) {
 // However many leave, and in whatever order that is told, the latest are kept.
 func TestDeparturesAreBounded(t *testing.T) {
 	q, _ := small(t, "/hbase", Options{})
-	const many = maxLeavers + 500
+	const many = maxDepartures + 500
 	for i := range many {
 		n := (i*11 + 3) % many // each once, in no order
 		at := start.Add(time.Duration(n) * time.Second)
@@ -301,7 +301,7 @@ func TestDeparturesAreBounded(t *testing.T) {
 		q.m.Departed(Departure{Path: "/hbase/master", Session: 1, Since: at, Left: at, Cause: CauseClosed})
 	}
 	rows := leavers(t, q.m, "/hbase")
-	if len(rows) != maxLeavers || rows[0].Left.Sub(rows[len(rows)-1].Left) != (maxLeavers/2-1)*time.Second {
+	if len(rows) != maxDepartures || rows[0].Left.Sub(rows[len(rows)-1].Left) != (maxDepartures/2-1)*time.Second {
 		t.Errorf("%d rows, from %v to %v", len(rows), rows[0].Left, rows[len(rows)-1].Left)
 	}
 	if view, err := q.m.Departures("/hbase"); err != nil || !strings.Contains(view.Keeping.Reason, "only the latest") {
@@ -310,7 +310,7 @@ func TestDeparturesAreBounded(t *testing.T) {
 	if n := len(termTexts(t, q.m)); n != maxTerms {
 		t.Errorf("%d terms", n)
 	}
-	if n := len(q.m.clusters["/hbase"].history.departures); n != maxLeavers {
+	if n := len(q.m.clusters["/hbase"].history.departures); n != maxDepartures {
 		t.Errorf("%d departures are remembered", n)
 	}
 	q.m.Reset()

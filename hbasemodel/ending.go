@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// This file records how an HBase cluster has ended: by a shutdown, or by the deletion of its znodes.
+
 const (
 	// A deleted cluster is shown for maxDeletedAge. There are at most maxDeleted of them.
 	maxDeletedAge, maxDeleted = 24 * time.Hour, 100
@@ -16,14 +18,14 @@ const (
 
 // ending is how an HBase stopped running. See Cluster.Ended.
 type ending struct {
-	event     *Event
-	unplanned bool
-	intact    int64
+	event      *Event
+	unplanned  bool
+	intactZxid int64
 }
 
 func (e ending) deleted() bool { return e.event != nil && e.event.Kind == ClusterLost }
 
-// stage is how much of an HBase is there.
+// stage is how much of an HBase exists: nothing, the znodes of a cluster that is shut down, or a running cluster.
 type stage int
 
 const (
@@ -46,7 +48,7 @@ func (c *cluster) stage() stage {
 }
 
 // noteEnding records that a change has taken a cluster from one stage to another. e has the change's cluster and time,
-// and a Note if a stranger has made it. m.mu is held.
+// and a Note if its author is not one of the cluster's servers. m.mu is held.
 func (m *Model) noteEnding(from, to stage, e Event) {
 	if m.endings == nil || from == to {
 		return
@@ -62,26 +64,27 @@ func (m *Model) noteEnding(from, to stage, e Event) {
 	default:
 		e.Kind = ClusterLost
 		justRan := before.event != nil && e.Time.Sub(before.event.Time) < deletionTime
-		m.endings[e.Cluster] = ending{&e, from == running || before.unplanned || justRan, before.intact}
+		m.endings[e.Cluster] = ending{&e, from == running || before.unplanned || justRan, before.intactZxid}
 	}
 }
 
-// deletion is a series of persistent znodes that other clients than HBase's servers have deleted.
+// deletion is a series of deletions of persistent znodes by clients other than HBase's servers.
 type deletion struct {
 	firstZxid int64
 	last      time.Time
 }
 
-// noteDeletion adds a znode to the cluster's deletion, and tells an ending when that began. A recursive deletion takes
-// the replication queues long before the znodes whose loss ends the cluster. m.mu is held.
+// noteDeletion adds a znode to the cluster's current deletion, and records in its ending the last zxid before that
+// began. A recursive deletion removes the replication queues long before the znodes whose loss ends the cluster. m.mu
+// is held.
 func (m *Model) noteDeletion(c *cluster, zxid int64, at time.Time) {
 	if at.Sub(c.deletion.last) > maxDeletionPause {
 		c.deletion = deletion{zxid, at}
 		return
 	}
 	c.deletion.last = at
-	if e := m.endings[c.parent]; e.intact == 0 && (e.unplanned || e.deleted()) {
-		e.intact = c.deletion.firstZxid - 1
+	if e := m.endings[c.parent]; e.intactZxid == 0 && (e.unplanned || e.deleted()) {
+		e.intactZxid = c.deletion.firstZxid - 1
 		m.endings[c.parent] = e
 	}
 }
@@ -90,8 +93,9 @@ func (m *Model) expired(e ending) bool {
 	return e.deleted() && m.now().Sub(e.event.Time) > maxDeletedAge
 }
 
-// shown returns the cluster under a parent, or nil. A cluster that was deleted is empty. m.mu is held.
-func (m *Model) shown(parent string) *cluster {
+// clusterOrDeleted returns the cluster under a parent, or nil. For a recently deleted cluster it returns an empty one.
+// m.mu is held.
+func (m *Model) clusterOrDeleted(parent string) *cluster {
 	c, e := m.clusters[parent], m.endings[parent]
 	if m.expired(e) {
 		e = ending{}

@@ -9,7 +9,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// eventBuilder turns changes of znodes into events.
+// This file turns the changes of znodes into events, and names the author of a change that no HBase server made.
+
+// eventBuilder collects the events for some changes of one cluster. It is used while Model.mu is held.
 type eventBuilder struct {
 	cluster *cluster // already has the changes
 	at      time.Time
@@ -51,7 +53,7 @@ func unwritten(n *node) bool {
 func (b *eventBuilder) add(e Event, old, now *node) {
 	e.Cluster, e.Late, e.Origin = b.cluster.parent, b.late, cmp.Or(now, old).origin
 	if now != nil {
-		e.Time, e.Zxid = dated(old, now)
+		e.Time, e.Zxid = eventTime(old, now)
 	} else {
 		e.Zxid = b.zxid
 	}
@@ -59,16 +61,16 @@ func (b *eventBuilder) add(e Event, old, now *node) {
 		e.Time = b.at
 	}
 	if e.Cause == "" && e.Note == "" {
-		e.Note = b.stranger(e.Zxid, now == nil)
+		e.Note = b.describeOutsider(e.Zxid, now == nil)
 	}
 	concealed := old != nil && old.concealed || now != nil && now.concealed
 	e.protected = concealed && !(e.aboutServers() && b.cluster.isHBase())
 	b.events = append(b.events, e)
 }
 
-// dated returns the time and zxid of a znode's event: those of its creation for a new znode whose existence is what
+// eventTime returns the time and zxid of a znode's event: those of its creation for a new znode whose existence is what
 // matters, and otherwise those of its last write.
-func dated(old, now *node) (time.Time, int64) {
+func eventTime(old, now *node) (time.Time, int64) {
 	switch now.kind {
 	case znodes.KindTable, znodes.KindSwitch, znodes.KindPeerState, znodes.KindMeta,
 		znodes.KindClusterID:
@@ -92,35 +94,35 @@ func (b *eventBuilder) event(old, now *node) Event {
 		if now == nil {
 			return b.departure(Event{Kind: BackupLeft}, old)
 		}
-		return existence(old, now, BackupJoined, "", Event{Server: masterServer(now)})
+		return existenceEvent(old, now, BackupJoined, "", Event{Server: masterServer(now)})
 	case znodes.KindMeta:
 		return b.meta(old, now)
 	case znodes.KindClusterID:
 		return b.clusterID(now)
 	case znodes.KindDraining:
-		return existence(old, now, DrainStart, DrainStop, Event{Server: n.server})
+		return existenceEvent(old, now, DrainStart, DrainStop, Event{Server: n.server})
 	case znodes.KindRunning:
-		return existence(old, now, ClusterUp, ClusterDown, Event{})
+		return existenceEvent(old, now, ClusterUp, ClusterDown, Event{})
 	case znodes.KindNamespace:
-		return existence(old, now, NamespaceAdded, NamespaceRemoved, Event{Name: n.name})
+		return existenceEvent(old, now, NamespaceAdded, NamespaceRemoved, Event{Name: n.name})
 	case znodes.KindMaintenance:
-		return existence(old, now, MaintenanceStart, MaintenanceStop, Event{Name: n.name})
+		return existenceEvent(old, now, MaintenanceStart, MaintenanceStop, Event{Name: n.name})
 	case znodes.KindPeer:
-		return existence(old, now, PeerAdded, PeerRemoved, Event{Name: n.name})
+		return existenceEvent(old, now, PeerAdded, PeerRemoved, Event{Name: n.name})
 	case znodes.KindProcedure:
-		return existence(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
+		return existenceEvent(old, now, ProcedureStarted, ProcedureEnded, Event{Name: procedureName(n)})
 	case znodes.KindProcedureAbort:
 		if aborts(now) && !aborts(old) {
 			return Event{Kind: ProcedureAborted, Name: procedureName(n),
 				New: as[znodes.ForeignException](n).Summary()}
 		}
 	case znodes.KindTable:
-		return value(old, now, Event{Kind: TableState, Name: n.name})
+		return valueEvent(old, now, Event{Kind: TableState, Name: n.name})
 	case znodes.KindSwitch:
-		return value(old, now, Event{Kind: SwitchFlip, Name: n.name})
+		return valueEvent(old, now, Event{Kind: SwitchFlip, Name: n.name})
 	case znodes.KindPeerState:
 		if now != nil { // else the peer is gone, which is an event already
-			return value(old, now, Event{Kind: PeerState, Name: base(above(n.rel))})
+			return valueEvent(old, now, Event{Kind: PeerState, Name: base(above(n.rel))})
 		}
 	case znodes.KindQueue:
 		if id, err := znodes.ParseQueue(n.name); old == nil && err == nil && len(id.Dead) > 0 {
@@ -133,8 +135,8 @@ func (b *eventBuilder) event(old, now *node) Event {
 	return Event{}
 }
 
-// existence returns the event for a znode whose existence is what matters.
-func existence(old, now *node, created, deleted EventKind, e Event) Event {
+// existenceEvent returns the event for a znode whose existence is what matters.
+func existenceEvent(old, now *node, created, deleted EventKind, e Event) Event {
 	switch {
 	case old == nil:
 		e.Kind = created
@@ -144,9 +146,9 @@ func existence(old, now *node, created, deleted EventKind, e Event) Event {
 	return e
 }
 
-// value returns the event for a znode that holds one value, if the value has changed. An unreadable znode gets a
+// valueEvent returns the event for a znode that holds one value, if the value has changed. An unreadable znode gets a
 // ZnodeBroken event instead.
-func value(old, now *node, e Event) Event {
+func valueEvent(old, now *node, e Event) Event {
 	if now != nil && now.origin.Err != nil {
 		return Event{}
 	}
@@ -170,7 +172,7 @@ func procedureName(n *node) string {
 
 // departure returns the event for a master or region server that has left, with the cause.
 func (b *eventBuilder) departure(e Event, n *node) Event {
-	l := b.cluster.left(n, b.at)
+	l := b.cluster.recordDeparture(n, b.at)
 	e.Server, e.Time, e.Cause, e.Note = masterServer(n), l.Left, l.Cause, l.Explanation
 	e.Crashed, e.Exit = l.Crashed, l.Exit
 	return e
@@ -193,7 +195,7 @@ func (b *eventBuilder) regionServer(old, now *node) Event {
 	if now == nil {
 		return b.departure(Event{Kind: RegionServerOffline, Name: old.name}, old)
 	}
-	e := existence(old, now, RegionServerOnline, "", Event{Server: now.server, Name: now.name})
+	e := existenceEvent(old, now, RegionServerOnline, "", Event{Server: now.server, Name: now.name})
 	if old == nil && now.server != (payload.ServerName{}) {
 		if before, ok := b.cluster.history.restarted(now.server, b.cluster.counts[znodes.KindRegionServer]); ok {
 			e.Kind, e.Old, e.New = RegionServerRestarted, before.String(), now.server.String()
@@ -249,8 +251,9 @@ type Author struct {
 	Address string
 }
 
-// stranger describes the author of a change. It returns "" if the author is unknown or one of the cluster's servers.
-func (b *eventBuilder) stranger(zxid int64, deleted bool) string {
+// describeOutsider describes the author of a change. It returns "" if the author is unknown or one of the cluster's
+// servers.
+func (b *eventBuilder) describeOutsider(zxid int64, deleted bool) string {
 	if b.author == nil || zxid == 0 {
 		return ""
 	}
@@ -269,8 +272,9 @@ func (b *eventBuilder) stranger(zxid int64, deleted bool) string {
 	return text + ", which is not a server of this HBase"
 }
 
-// mayBeStranger is like stranger, but also true if a source that names authors has forgotten this one.
-func (b *eventBuilder) mayBeStranger(zxid int64) bool {
+// mayBeOutsider reports whether a change may come from a client that is not one of the cluster's servers. Unlike
+// describeOutsider, it also counts an author that the source has forgotten.
+func (b *eventBuilder) mayBeOutsider(zxid int64) bool {
 	if b.author == nil || zxid == 0 {
 		return false
 	}

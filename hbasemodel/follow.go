@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
+// This file follows a Source through its failures, and has the types that describe whether a view is current.
+
 // followRetryDelay is the pause between two attempts to follow an unreachable source.
 const followRetryDelay = 500 * time.Millisecond
 
@@ -28,12 +30,12 @@ func Follow(ctx context.Context, source Source, sink Sink, away func(why error, 
 		if err == nil {
 			err = errors.New("the stream of changes ended")
 		}
-		if errors.Is(err, hosts.ErrLost) && !f.away && !f.lost {
+		if errors.Is(err, hosts.ErrLost) && !f.inOutage && !f.lost {
 			f.lost = true
 			continue
 		}
-		began := !f.away
-		f.away = true
+		began := !f.inOutage
+		f.inOutage = true
 		away(err, began)
 		if timeouts.Sleep(ctx, followRetryDelay) != nil {
 			return
@@ -50,12 +52,12 @@ func Pursue(ctx context.Context, source Source, sink Sink, away func(why error))
 	})
 }
 
-// follower notices when a source is back, and when the sink hangs.
+// follower wraps a Sink. It notices when the source is back, and lets the supervisor notice when the sink hangs.
 type follower struct {
 	Sink
-	ctx  context.Context
-	away bool
-	lost bool // a connection was lost since the last Ready
+	ctx      context.Context
+	inOutage bool
+	lost     bool // a connection was lost since the last Ready
 }
 
 // Outage implements OutageSink.
@@ -87,7 +89,7 @@ func (f *follower) Departed(d Departure) {
 func (f *follower) Ready(zxid int64, at time.Time) {
 	defer supervisor.Step(f.ctx)()
 	f.Sink.Ready(zxid, at)
-	f.away, f.lost = false, false
+	f.inOutage, f.lost = false, false
 }
 
 // Phase says whether a lookout sees its quorum. Package lookout has its values.
@@ -98,14 +100,14 @@ type State struct {
 	Phase Phase `json:"phase" enum:"starting,watching,gone"`
 	// Since is when the phase began.
 	Since time.Time `json:"since"`
-	// Problem says why the quorum is away, empty if it is not. Of a moment of the past that is shown it says why
-	// little is known of it. Otherwise it says why the view is Stale, or that it is updated less often.
+	// Problem says why the quorum is unreachable, if it is. For a moment in the past, it says why little is known about
+	// that moment. Otherwise it says why the view is Stale, or that it is updated less often, or it is empty.
 	Problem string `json:"problem,omitempty"`
 	// Aside means that the phase is "gone" only because this server is slower than the others, which serve.
 	Aside bool `json:"aside,omitempty" doc:"the view is gone because this server has stepped aside; the others serve"`
 	// Stale means that some of the view is missing or old for a reason within hquorum, such as a failed part.
 	Stale bool `json:"stale,omitempty" doc:"some of the view is missing or old, and problem says why"`
-	// Hidden tells a visitor that something about the clusters is left out, and how to see it.
+	// Hidden is a notice to a visitor that something about the clusters is left out, and how to see it.
 	Hidden string `json:"hidden,omitempty" doc:"says that protected names and data are left out, and how to see them"`
 }
 

@@ -32,25 +32,27 @@ func (a *attempts) Follow(ctx context.Context, sink Sink) error {
 }
 
 // Follow reports each failed attempt and Pursue each outage. Both stop when ctx ends.
-func TestFollow(t *testing.T) {
+func TestFollowReportsEachFailureAndPursueEachOutage(t *testing.T) {
 	refused := errors.New("refused")
 	for name, row := range map[string]struct {
-		follow func(ctx context.Context, source Source, tell func(...any))
+		follow func(ctx context.Context, source Source, report func(...any))
 		want   []string
 	}{
-		"Follow": {func(ctx context.Context, source Source, tell func(...any)) {
-			Follow(ctx, source, New(Options{}), func(why error, began bool) { tell(why, began) })
+		"Follow": {func(ctx context.Context, source Source, report func(...any)) {
+			Follow(ctx, source, New(Options{}), func(why error, began bool) { report(why, began) })
 		}, []string{"refused true", "refused false", "the stream of changes ended true", "refused false"}},
-		"Pursue": {func(ctx context.Context, source Source, tell func(...any)) {
-			Pursue(ctx, source, New(Options{}), func(why error) { tell(why) })
+		"Pursue": {func(ctx context.Context, source Source, report func(...any)) {
+			Pursue(ctx, source, New(Options{}), func(why error) { report(why) })
 		}, []string{"refused", "the stream of changes ended"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
-			begun, told := time.Now(), []string{}
-			row.follow(ctx, &attempts{[]error{refused, refused, nil, refused}, cancel}, func(what ...any) { told = append(told, fmt.Sprint(what...)) })
-			if took := time.Since(begun); !slices.Equal(told, row.want) || took != 4*followRetryDelay {
-				t.Errorf("%s told %q in %v", name, told, took)
+			begun, reported := time.Now(), []string{}
+			row.follow(ctx, &attempts{[]error{refused, refused, nil, refused}, cancel}, func(what ...any) {
+				reported = append(reported, fmt.Sprint(what...))
+			})
+			if took := time.Since(begun); !slices.Equal(reported, row.want) || took != 4*followRetryDelay {
+				t.Errorf("%s told %q in %v", name, reported, took)
 			}
 		})
 	}

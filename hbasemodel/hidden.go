@@ -9,8 +9,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// homes are the znodes that the rows of each kind are read from, or from whose descendants.
-var homes = map[znodes.Kind][]string{
+// This file works out which views are incomplete because ACLs hide znodes.
+
+// viewRoots has, for each kind of row, the subtrees from which the rows are read.
+var viewRoots = map[znodes.Kind][]string{
 	znodes.KindRegionServer: {"rs"},
 	znodes.KindBackupMaster: {"backup-masters"},
 	znodes.KindDraining:     {"draining"},
@@ -30,15 +32,15 @@ var homes = map[znodes.Kind][]string{
 	znodes.KindRecovering:   {"recovering-regions"},
 }
 
-// byName reports whether the name of a znode is enough for its row.
-func (n *node) byName() bool {
+// needsOnlyName reports whether a znode's row can be built from its name alone.
+func (n *node) needsOnlyName() bool {
 	return n.kind == znodes.KindRegionServer || n.kind == znodes.KindBackupMaster ||
 		n.kind == znodes.KindDraining
 }
 
 // hiddenAs returns the entry of Cluster.Hidden for a znode.
 func (n *node) hiddenAs() string {
-	if n.byName() {
+	if n.needsOnlyName() {
 		return above(n.rel) + "/*"
 	}
 	return n.rel

@@ -11,25 +11,25 @@ import (
 
 // Limits on what a history keeps.
 const (
-	maxLeavers = 10_000
-	maxTerms   = 100
+	maxDepartures = 10_000
+	maxTerms      = 100
 	// maxGoneAddresses is how many addresses of departed servers are kept.
 	maxGoneAddresses = 4096
 )
 
-// MostDepartures is how many rows the view of departures has at most.
-const MostDepartures = maxLeavers
+// MostDepartures is the maximum number of rows in the view of departures.
+const MostDepartures = maxDepartures
 
-// history holds what a cluster knows beyond its current znodes. It survives Reset.
+// history holds what a cluster knows beyond its current znodes. It survives Reset. Model.mu guards it.
 type history struct {
 	departures map[departureKey]*Leaver // shared with readers: replaced, never changed
 	sorted     []*Leaver                // the same, the latest first; nil if it must be sorted again
 	rows       []*Leaver                // the view's rows; nil if they must be rebuilt
 	oldest     time.Time                // no departure is earlier; zero if there is none
-	// expected holds departures that were reported before their znodes were deleted, by path below the parent.
-	expected map[string]Departure
+	// pending holds departures that were reported before their znodes were deleted, by path below the parent.
+	pending map[string]Departure
 
-	// The answers of HBase's servers. readiness is keyed by epoch.
+	// These are the results of calls to HBase's servers. readiness is keyed by the master's epoch.
 	probes    *Probes
 	inventory Inventory
 	readiness map[int64]*Readiness
@@ -43,7 +43,7 @@ type history struct {
 
 func newHistory() *history {
 	return &history{
-		departures: map[departureKey]*Leaver{}, expected: map[string]Departure{}, readiness: map[int64]*Readiness{},
+		departures: map[departureKey]*Leaver{}, pending: map[string]Departure{}, readiness: map[int64]*Readiness{},
 		meta: map[int]payload.ServerName{}, servers: map[string]payload.ServerName{},
 	}
 }
@@ -65,13 +65,13 @@ func (n *node) key() departureKey {
 func (h *history) put(l *Leaver) {
 	h.departures[l.key()] = l
 	h.sorted, h.rows = nil, nil
-	h.dateBack(l)
-	if len(h.departures) >= 2*maxLeavers {
+	h.updateOldest(l)
+	if len(h.departures) >= 2*maxDepartures {
 		h.latest()
 	}
 }
 
-func (h *history) dateBack(l *Leaver) {
+func (h *history) updateOldest(l *Leaver) {
 	if h.oldest.IsZero() || l.Left.Before(h.oldest) {
 		h.oldest = l.Left
 	}
@@ -92,7 +92,7 @@ func (h *history) forget(before time.Time) {
 	h.sorted, h.rows, h.oldest = nil, nil, time.Time{}
 	for key, l := range h.departures {
 		if !l.Left.Before(before) {
-			h.dateBack(l)
+			h.updateOldest(l)
 			continue
 		}
 		delete(h.departures, key)
@@ -104,7 +104,7 @@ func (h *history) forget(before time.Time) {
 }
 
 // latest returns all departures, the latest first, and drops those that no view shows. It keeps one master more than
-// the view of terms shows, so that the view knows when it is cut.
+// the view of terms shows, so that the view can detect that it is truncated.
 func (h *history) latest() []*Leaver {
 	if h.sorted != nil {
 		return h.sorted
@@ -118,7 +118,7 @@ func (h *history) latest() []*Leaver {
 		if l.Role == RoleMaster {
 			masters++
 		}
-		if i < maxLeavers || l.Role == RoleMaster && masters <= maxTerms {
+		if i < maxDepartures || l.Role == RoleMaster && masters <= maxTerms {
 			kept = append(kept, l)
 		} else {
 			delete(h.departures, l.key())
@@ -133,7 +133,7 @@ func (h *history) view() []*Leaver {
 	if h.rows == nil {
 		h.rows = []*Leaver{}
 		for i, l := range h.latest() {
-			if i < maxLeavers && !l.elected {
+			if i < maxDepartures && !l.elected {
 				h.rows = append(h.rows, l)
 			}
 		}

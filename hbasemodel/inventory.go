@@ -79,8 +79,8 @@ func (now Inventory) switchStates() map[string]string {
 	return states
 }
 
-// reported returns the Keeping for a view that has that many rows from the inventory. noun says what they are.
-func (c *cluster) reported(rows int, noun string) Keeping {
+// reportedKeeping returns the Keeping for a view that has that many rows from the inventory. noun says what they are.
+func (c *cluster) reportedKeeping(rows int, noun string) Keeping {
 	k := Keeping{Availability: Kept, Reason: "reported by the master", Reported: true}
 	if rows == 0 {
 		k.Availability, k.Reason = Absent, "no "+noun
@@ -98,7 +98,7 @@ func viewOf[R any](znodes *rowCache[R], reported []*R, noun string, o Observed) 
 	if reported == nil {
 		return znodes.view(o)
 	}
-	return &View[R]{Observed: o, Rows: reported, Keeping: znodes.cluster.reported(len(reported), noun)}
+	return &View[R]{Observed: o, Rows: reported, Keeping: znodes.cluster.reportedKeeping(len(reported), noun)}
 }
 
 func (c *cluster) namespaceRows(o Observed) *View[Namespace] {
@@ -113,7 +113,7 @@ func (c *cluster) queueRows(o Observed) *View[Queue] {
 	}
 	v := viewOf(c.queues, reported, "queues", o)
 	if c.countInventory(c.kinds()).PeersUnknown {
-		v.Rows = amended(v.Rows, func(q *Queue) { q.Orphan = false })
+		v.Rows = modifiedCopies(v.Rows, func(q *Queue) { q.Orphan = false })
 	}
 	return v
 }
@@ -131,9 +131,10 @@ func (c *cluster) hasPeer(id string) bool {
 		slices.ContainsFunc(c.history.inventory.Peers, func(p *Peer) bool { return p.ID == id })
 }
 
-// countInventory corrects the counts of what may be kept outside the quorum.
+// countInventory returns n, corrected for the tables, namespaces, queues and peers that HBase may keep outside the
+// quorum. It uses the master's inventory if there is one, and otherwise marks those counts as unknown.
 func (c *cluster) countInventory(n Counts) Counts {
-	told := c.history.inventory
+	inventory := c.history.inventory
 	low, _, known := c.releases()
 	flavour, _ := c.flavour()
 	version3 := known && low.major >= 3 || !known && flavour == FlavourUnknown && c.nodes["hbaseid"] != nil &&
@@ -142,20 +143,20 @@ func (c *cluster) countInventory(n Counts) Counts {
 		if reported {
 			*count = rows
 		}
-		return (elsewhere || c.hides(homes[kind]...)) && !reported
+		return (elsewhere || c.hides(viewRoots[kind]...)) && !reported
 	}
-	n.TablesUnknown = settle(&n.Tables, znodes.KindTable, told.Tables != nil, len(told.Tables), version3)
+	n.TablesUnknown = settle(&n.Tables, znodes.KindTable, inventory.Tables != nil, len(inventory.Tables), version3)
 	n.NamespacesUnknown = settle(&n.Namespaces, znodes.KindNamespace,
-		told.Namespaces != nil, len(told.Namespaces), version3)
+		inventory.Namespaces != nil, len(inventory.Namespaces), version3)
 	n.QueuesUnknown = settle(&n.Queues, znodes.KindQueue,
-		told.Queues != nil, n.Queues+len(told.Queues), version3)
-	for _, q := range told.Queues {
+		inventory.Queues != nil, n.Queues+len(inventory.Queues), version3)
+	for _, q := range inventory.Queues {
 		n.QueueWALs += q.Size()
 	}
-	n.BackupMastersUnknown = c.hides(homes[znodes.KindBackupMaster]...)
+	n.BackupMastersUnknown = c.hides(viewRoots[znodes.KindBackupMaster]...)
 	if n.Peers == 0 {
 		inFiles := version3 || known && !low.before(release{2, 6}) || !known && n.Queues > 0
-		n.PeersUnknown = settle(&n.Peers, znodes.KindPeer, told.Peers != nil, len(told.Peers), inFiles)
+		n.PeersUnknown = settle(&n.Peers, znodes.KindPeer, inventory.Peers != nil, len(inventory.Peers), inFiles)
 	}
 	return n
 }

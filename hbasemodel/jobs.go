@@ -6,9 +6,9 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodepaths"
 )
 
-// WithoutJobs returns the clusters that a user means who names none. A job that elects a leader or registers workers
-// under a parent of its own also has a Cluster, but it counts only in a quorum that has no HBase. The same goes
-// for a consumer that poses as a replication peer.
+// WithoutJobs returns the clusters to use when a user names none. A job that elects a leader or registers workers under
+// a parent of its own also has a Cluster, but it is returned only if the quorum has no HBase. The same goes for a
+// consumer that poses as a replication peer.
 func WithoutJobs(all []*Cluster) []*Cluster {
 	if len(all) == 0 {
 		return all

@@ -42,7 +42,7 @@ func (c *cluster) metaLocation(n *node) *MetaLocation {
 func (c *cluster) metaRows(o Observed) *View[MetaLocation] {
 	v := c.metas.view(o)
 	if c.isClientCopy() || c.hidden["rs"] > 0 {
-		v.Rows = amended(v.Rows, func(m *MetaLocation) { m.ServerUnknown = true })
+		v.Rows = modifiedCopies(v.Rows, func(m *MetaLocation) { m.ServerUnknown = true })
 	}
 	return v
 }

@@ -232,9 +232,9 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 		m.observed.At = b.at
 	}
 	if to := c.stage(); to != from {
-		m.noteEnding(from, to, Event{Cluster: parent, Time: b.at, Zxid: zxid, Note: b.stranger(zxid, true)})
+		m.noteEnding(from, to, Event{Cluster: parent, Time: b.at, Zxid: zxid, Note: b.describeOutsider(zxid, true)})
 	}
-	if n == nil && old != nil && old.origin.Session == 0 && b.mayBeStranger(zxid) {
+	if n == nil && old != nil && old.origin.Session == 0 && b.mayBeOutsider(zxid) {
 		m.noteDeletion(c, zxid, b.at)
 	}
 	switch {
@@ -249,7 +249,7 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 	}
 	m.log.append(b.events)
 	if n == nil {
-		delete(c.history.expected, rel)
+		delete(c.history.pending, rel)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
+// This file has the results of hquorum's own calls to HBase's servers, which the Model stores beside the znodes.
+
 // Probes are the results of calling the servers of a cluster. They reveal problems that znodes do not show.
 type Probes struct {
 	// Master is nil until the active master has answered.
@@ -18,7 +20,7 @@ type Probes struct {
 	Failures []ProbeFailure `json:"failures,omitempty"`
 	// Answered is a time since which every live server has answered a call. It is zero if one has not.
 	Answered time.Time `json:"answered,omitzero"`
-	// Strays are regions that hbase:meta records on a dead server which the master does not recover.
+	// Strays are the regions that hbase:meta places on a dead server, and that the master is not recovering.
 	Strays []ProbedRegion `json:"strays,omitempty"`
 	// Unread says why the regions in hbase:meta have not been checked.
 	Unread string `json:"unread,omitempty"`
@@ -27,12 +29,12 @@ type Probes struct {
 	// Hung lists the servers on which writes hang, sorted by server. HungUnknown says why that is not known.
 	Hung        []HungWrites `json:"hung,omitempty"`
 	HungUnknown string       `json:"hungUnknown,omitempty"`
-	// Faults are sorted by server. FaultsOmitted says which could not be looked for, and why.
+	// Faults are sorted by server. FaultsOmitted says which checks for faults were skipped, and why.
 	Faults        []ServerFault `json:"faults,omitempty"`
 	FaultsOmitted string        `json:"faultsOmitted,omitempty"`
 	// LeftAlone has the tables that the checks do not read, each with the reason.
 	LeftAlone map[string]string `json:"leftAlone,omitempty"`
-	// Requests has the requests a second that each region server has reported to the master, by its full name.
+	// Requests has the requests per second that each region server has reported to the master, by its full name.
 	Requests map[string]int `json:"requests,omitempty"`
 }
 
@@ -56,7 +58,7 @@ type Readiness struct {
 	AtMost  bool  `json:"atMost,omitempty"`
 }
 
-// String returns words such as "ready after 24 s", or "" if r is nil.
+// String returns a phrase such as "ready after 24 s", or "" if r is nil.
 func (r *Readiness) String() string {
 	if r == nil {
 		return ""
@@ -94,12 +96,13 @@ type MasterProbe struct {
 	Ghosts   []payload.ServerName `json:"ghosts,omitempty"`
 	// Cleared are dead region servers that an operator has removed from the master's list (clear_deadservers).
 	Cleared []payload.ServerName `json:"cleared,omitempty"`
-	// RefusesAt is set if the master runs on hquorum's machine, where its name stands for loopback. It has the
-	// machine's other addresses, if its port refuses connections at all of them.
+	// RefusesAt is set if the master runs on hquorum's machine and listens only on loopback, because its name resolves
+	// to that. It lists the machine's other addresses, at all of which the master's port refuses connections.
 	RefusesAt []string `json:"refusesAt,omitempty"`
 	// Version is HBase's version on the master, if it has reported it.
 	Version string `json:"version,omitempty"`
-	// Coprocessor names a coprocessor of the master that is not HBase's own. The checks then ask for no lists.
+	// Coprocessor names a coprocessor of the master that is not HBase's own. If it is set, the checks do not ask the
+	// master for lists, such as those of tables and procedures.
 	Coprocessor string `json:"coprocessor,omitempty"`
 	// Procedures is nil if the master has not listed them.
 	Procedures *MasterProcedures `json:"procedures,omitempty"`
@@ -132,7 +135,7 @@ func (m *Model) Probes(parent string) (*Probes, error) {
 
 // MasterProcedures are the unfinished procedures of a master that have no parent.
 type MasterProcedures struct {
-	// Count counts them all. Rows has the oldest ones, in that order.
+	// Count is their total number. Rows has only the oldest ones, the oldest first.
 	Count int               `json:"count"`
 	Rows  []MasterProcedure `json:"rows,omitempty"`
 }
@@ -149,11 +152,12 @@ type MasterProcedure struct {
 	Region string             `json:"region,omitempty"`
 	Server payload.ServerName `json:"server,omitzero"`
 	WAL    string             `json:"wal,omitempty"`
-	// WaitsFor is the end of the chain of its oldest unfinished children, or nil if it has none.
+	// WaitsFor is the descendant that it ultimately waits for, found by following the oldest unfinished child at each
+	// level. It is nil if there is no unfinished child.
 	WaitsFor *MasterProcedure `json:"waitsFor,omitempty"`
 }
 
-// String returns words such as "CreateTableProcedure 12 for table t (RUNNABLE)", and what the procedure waits for.
+// String returns a phrase such as "CreateTableProcedure 12 for table t (RUNNABLE)", with what the procedure waits for.
 func (p MasterProcedure) String() string {
 	text := fmt.Sprintf("%s %d", p.Class, p.ID)
 	switch {
@@ -340,7 +344,7 @@ type RegionGroup struct {
 // RegionGroups is a list of regions that are not served.
 type RegionGroups []RegionGroup
 
-// String returns words such as "27 regions of 3 tables are offline".
+// String returns a phrase such as "27 regions of 3 tables are offline".
 func (groups RegionGroups) String() string {
 	if len(groups) == 0 {
 		return "no regions are offline"

@@ -12,13 +12,17 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
+// This file builds the view of a Model for a visitor, that is, a client without a login. secrecy.go tracks what is
+// protected, and this file removes it from znodes, events and the results of probes.
+
 // Visitor is what Model.Public has to know beyond the clusters' own znodes.
 type Visitor struct {
 	// Listed reports whether a client without a login can find the znode at path.
 	Listed func(path string) bool
-	// Note returns the note of an anomaly's event without protected names.
+	// Note returns the note of a finding's event without protected names.
 	Note func(Event) string
-	// Present is set for a model of the past. What is protected there is hidden in the past, too.
+	// Present is the current model, if the one to be shown is a model of the past. What is protected now is hidden in
+	// the past, too.
 	Present *Model
 }
 
@@ -30,8 +34,8 @@ func (m *Model) Public(v Visitor) *Model { return &Model{m.knowledge, &v} }
 // IsPublic reports whether m is a result of Public.
 func (m *Model) IsPublic() bool { return m.visitor != nil }
 
-// lists reports whether the name of a cluster may be shown. m.mu is not held, because this may ask the quorum.
-func (m *Model) lists(parent string) bool {
+// mayListCluster reports whether the name of a cluster may be shown. m.mu is not held, because this may ask the quorum.
+func (m *Model) mayListCluster(parent string) bool {
 	return m.visitor == nil || slices.Contains(m.parents, parent) || m.isTopHBase(parent) || m.visitor.Listed(parent)
 }
 
@@ -42,9 +46,9 @@ func (m *Model) isTopHBase(parent string) bool {
 	return above(parent) == "" && (c != nil && c.isHBase() || m.endings[parent].event != nil)
 }
 
-// visible is like shown, but returns only what the Model's reader may see. m.mu is held.
+// visible is like clusterOrDeleted, but returns only what the Model's reader may see. m.mu is held.
 func (m *Model) visible(parent string) *cluster {
-	c := m.shown(parent)
+	c := m.clusterOrDeleted(parent)
 	if c == nil {
 		return nil
 	}
@@ -53,7 +57,7 @@ func (m *Model) visible(parent string) *cluster {
 		return c
 	}
 	secrecy := m.secrecy(parent)
-	closed := func(rel string) bool { return m.closes(parent, rel) }
+	closed := func(rel string) bool { return m.isProtected(parent, rel) }
 	switch {
 	case secrecy.Generation == 0:
 		return c
@@ -73,7 +77,7 @@ func (m *Model) visible(parent string) *cluster {
 	return p
 }
 
-// publicCopy returns the znodes that a visitor may see. Of a protected one that it can list, only the name is left.
+// publicCopy returns the znodes that a visitor may see. A protected znode that a visitor can list keeps only its name.
 func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *cluster {
 	p := newCluster(c.parent, c.chosen)
 	p.whole, p.secrecy = c, secrecy
@@ -81,7 +85,7 @@ func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *clu
 	add := func(rel string) {
 		dir := above(rel)
 		if _, known := unlisted[dir]; !known {
-			unlisted[dir] = anyUp(dir, closed)
+			unlisted[dir] = anyOnPath(dir, closed)
 		}
 		n := c.nodes[rel]
 		switch buried := unlisted[dir] && rel != ""; {
@@ -89,9 +93,9 @@ func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *clu
 			p.set(rel, n.serverOnly())
 		case buried && (n == nil || dir != "" || !n.hasFixedName()):
 		case buried || closed(rel):
-			p.set(rel, c.held(rel).nameOnly())
+			p.set(rel, c.lookUp(rel).nameOnly())
 		default:
-			p.set(rel, new(*c.held(rel)))
+			p.set(rel, new(*c.lookUp(rel)))
 		}
 	}
 	for rel := range c.nodes {
@@ -101,14 +105,14 @@ func (c *cluster) publicCopy(closed func(rel string) bool, secrecy Secrecy) *clu
 		add(rel)
 	}
 	if secrecy.Answers {
-		for _, rel := range c.history.inventory.homes() {
+		for _, rel := range c.history.inventory.viewRoots() {
 			p.hidden[rel]++
 		}
 	}
 	return p
 }
 
-// showsServers reports whether a znode is needed to tell which servers there are, and whether HBase runs.
+// showsServers reports whether a znode is needed to show which servers exist, and whether HBase runs.
 func (n *node) showsServers() bool {
 	switch n.kind {
 	case znodes.KindRegionServer, znodes.KindBackupMaster:
@@ -125,7 +129,7 @@ func (n *node) hasFixedName() bool {
 
 var releaseNumber = regexp.MustCompile(`^[0-9.]*`)
 
-// serverOnly returns a znode that tells only a server's name, ports and release.
+// serverOnly returns a copy of n that has only a server's name, ports and release.
 func (n *node) serverOnly() *node {
 	s := *n
 	s.origin = n.origin.withoutData()
@@ -145,7 +149,7 @@ func (n *node) serverOnly() *node {
 	return &s
 }
 
-// nameOnly returns a znode as a source without a login tells it.
+// nameOnly returns a copy of n as a source without a login would report it.
 func (n *node) nameOnly() *node {
 	s := *n
 	s.message, s.origin = nil, n.origin.withoutData()
@@ -161,14 +165,14 @@ func (o Origin) withoutData() Origin {
 	return o
 }
 
-// homes returns the znodes for which an inventory stands in.
-func (now Inventory) homes() (all []string) {
+// viewRoots returns the subtrees whose views the inventory replaces.
+func (now Inventory) viewRoots() (all []string) {
 	for kind, rows := range map[znodes.Kind]int{
 		znodes.KindTable: len(now.Tables), znodes.KindNamespace: len(now.Namespaces),
 		znodes.KindPeer: len(now.Peers), znodes.KindQueue: len(now.Queues),
 	} {
 		if rows > 0 {
-			all = append(all, homes[kind]...)
+			all = append(all, viewRoots[kind]...)
 		}
 	}
 	for _, s := range switches {
@@ -181,8 +185,8 @@ func (now Inventory) homes() (all []string) {
 
 const hiddenAbort = "aborted: the reason is " + textfmt.HiddenFromVisitors
 
-// publicLeavers returns the departures without the reasons that HBase has given in confidence.
-func (c *cluster) publicLeavers(all []*Leaver) []*Leaver {
+// publicDepartures returns the departures for a visitor. It omits abort reasons if HBase's answers are protected.
+func (c *cluster) publicDepartures(all []*Leaver) []*Leaver {
 	rows := make([]*Leaver, 0, len(all))
 	for _, l := range all {
 		if c.secrecy.Answers && l.AbortReason != "" {
@@ -196,7 +200,7 @@ func (c *cluster) publicLeavers(all []*Leaver) []*Leaver {
 	return rows
 }
 
-// aboutServers reports whether an event tells only that a server, or the whole cluster, has come or gone.
+// aboutServers reports whether an event reveals only that a server, or the whole cluster, has come or gone.
 func (e *Event) aboutServers() bool {
 	switch e.Kind {
 	case ClusterUp, ClusterDown, MasterElected, MasterLost:
@@ -208,7 +212,7 @@ func (e *Event) aboutServers() bool {
 	}
 }
 
-// publicEvents returns what the Model's reader may see of events, in their place. m.mu is not held.
+// publicEvents filters and redacts events in place, to what the Model's reader may see. m.mu is not held.
 func (m *Model) publicEvents(events []Event) []Event {
 	if m.visitor == nil {
 		return events
@@ -216,9 +220,9 @@ func (m *Model) publicEvents(events []Event) []Event {
 	listed, shown := map[string]bool{}, events[:0]
 	for _, e := range events {
 		if _, known := listed[e.Cluster]; !known {
-			listed[e.Cluster] = m.lists(e.Cluster)
+			listed[e.Cluster] = m.mayListCluster(e.Cluster)
 		}
-		if !listed[e.Cluster] || e.protected || !m.censor(&e) {
+		if !listed[e.Cluster] || e.protected || !m.redact(&e) {
 			continue
 		}
 		if e.Kind == AnomalyRaised || e.Kind == AnomalyCleared || e.Kind == AnomalyDoubtful {
@@ -229,16 +233,16 @@ func (m *Model) publicEvents(events []Event) []Event {
 	return shown
 }
 
-// censor removes from an event what is protected by now, and reports whether anything may be shown.
-func (m *Model) censor(e *Event) bool {
+// redact removes from an event what is protected by now, and reports whether anything may be shown.
+func (m *Model) redact(e *Event) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	secrecy := m.secrecy(e.Cluster)
 	if secrecy.Generation == 0 {
 		return true
 	}
-	c, closed := m.clusters[e.Cluster], func(rel string) bool { return m.closes(e.Cluster, rel) }
-	concealed := anyUp(strings.TrimPrefix(strings.TrimPrefix(e.Origin.Path, e.Cluster), "/"), closed)
+	c, closed := m.clusters[e.Cluster], func(rel string) bool { return m.isProtected(e.Cluster, rel) }
+	concealed := anyOnPath(strings.TrimPrefix(strings.TrimPrefix(e.Origin.Path, e.Cluster), "/"), closed)
 	switch {
 	case c != nil && c.hidesServers(closed):
 		return false

@@ -6,8 +6,11 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// lasting reports whether the views show how long znodes of a kind have had their current value.
-func lasting(kind znodes.Kind) bool {
+// This file carries knowledge over from an earlier model of the same quorum, such as one replayed from the history
+// after a restart.
+
+// tracksStateAge reports whether the views show how long znodes of a kind have had their current value.
+func tracksStateAge(kind znodes.Kind) bool {
 	switch kind {
 	case znodes.KindMeta, znodes.KindTable:
 		return true
@@ -17,7 +20,7 @@ func lasting(kind znodes.Kind) bool {
 
 // keepSince copies before.since to n if the znode's value has not changed.
 func (n *node) keepSince(before *node) {
-	if before != nil && lasting(n.kind) && before.origin.Czxid == n.origin.Czxid &&
+	if before != nil && tracksStateAge(n.kind) && before.origin.Czxid == n.origin.Czxid &&
 		valueOf(before) == valueOf(n) && before.since.Before(n.since) {
 		n.since = before.since
 	}
@@ -27,7 +30,7 @@ func (n *node) keepSince(before *node) {
 // hbase:meta have been in their states. Subscribers do not receive those events.
 func (m *Model) Recall(earlier *Model) {
 	events := earlier.Events(0, len(m.log.ring)).Events
-	known := earlier.lastingNodes()
+	known := earlier.nodesWithStateAge()
 	m.recallEnds(earlier)
 	m.recallSecrets(earlier)
 	m.mu.Lock()
@@ -45,15 +48,15 @@ func (m *Model) Recall(earlier *Model) {
 	m.log.prepend(events)
 }
 
-// lastingNodes returns the znodes of lasting kinds, by cluster and path.
-func (m *Model) lastingNodes() map[string]map[string]*node {
+// nodesWithStateAge returns the znodes for whose kinds tracksStateAge is true, by cluster and path.
+func (m *Model) nodesWithStateAge() map[string]map[string]*node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := map[string]map[string]*node{}
 	for parent, c := range m.clusters {
 		all[parent] = map[string]*node{}
 		for rel, n := range c.nodes {
-			if lasting(n.kind) {
+			if tracksStateAge(n.kind) {
 				all[parent][rel] = n
 			}
 		}

@@ -17,7 +17,7 @@ func since(t *testing.T, m *Model) (table, meta time.Time) {
 }
 
 // Each new active master rewrites znodes with the same values, which must not reset their times.
-func TestWrittenAgain(t *testing.T) {
+func TestRewritingAValueKeepsItsAge(t *testing.T) {
 	q, _ := small(t, "/hbase", Options{})
 	open := payload.MetaRegionServer{Server: a1, State: payload.RegionOpen}
 	q.write("/hbase/table/t", payload.Table{State: payload.TableEnabled}, 0)
@@ -50,7 +50,7 @@ func TestWrittenAgain(t *testing.T) {
 }
 
 // Recalled events come before all others, and only readers that start from the beginning get them.
-func TestRecall(t *testing.T) {
+func TestRecallPutsEarlierEventsFirst(t *testing.T) {
 	q, _ := small(t, "/hbase", Options{})
 	follower := q.m.LastEvent()
 	for _, name := range []string{"a", "b", "c"} {
@@ -85,7 +85,7 @@ func TestRecall(t *testing.T) {
 }
 
 // An event names its author, unless that is one of HBase's servers.
-func TestStranger(t *testing.T) {
+func TestEventNamesAnAuthorOutsideHBase(t *testing.T) {
 	by := Author{Session: 77, Address: "10.0.0.9:1234"}
 	q, s := small(t, "/hbase", Options{Author: func(int64) (Author, bool) { return by, true }})
 	q.write("/hbase/table/t", payload.Table{State: payload.TableEnabled}, 0)
@@ -104,7 +104,7 @@ func TestStranger(t *testing.T) {
 }
 
 // A comparison of two states reports only differences, even if znodes were deleted and created again in between.
-func TestStates(t *testing.T) {
+func TestStatesReportsOnlyDifferences(t *testing.T) {
 	q, _ := small(t, "/hbase", Options{})
 	for _, name := range []string{"same", "other", "gone"} {
 		q.write("/hbase/table/"+name, payload.Table{State: payload.TableEnabled}, 0)

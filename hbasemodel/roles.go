@@ -34,7 +34,7 @@ func (c *cluster) serverOf(s SessionID) payload.ServerName {
 // Roles fills in what each session's client is, going by the znodes that the model
 // was told: Role, Servers and Cluster. The sessions are the caller's.
 func (m *Model) Roles(sessions []*Session) {
-	parents := slices.DeleteFunc(m.knownParents(), func(parent string) bool { return !m.lists(parent) })
+	parents := slices.DeleteFunc(m.knownParents(), func(parent string) bool { return !m.mayListCluster(parent) })
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var clusters []*cluster

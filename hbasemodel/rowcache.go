@@ -9,7 +9,7 @@ import (
 )
 
 // rowCache holds the rows of one view, sorted by key. A change only marks rows as invalid, and the next read rebuilds
-// them. Rows and slices that have been returned never change.
+// them. Rows and slices that have been returned never change. Model.mu guards it.
 type rowCache[R any] struct {
 	cluster *cluster
 	support support
@@ -17,6 +17,7 @@ type rowCache[R any] struct {
 	build func(key string) *R
 	order func(a, b string) int
 
+	// keys is sorted by order, and rows[i] is the row of keys[i].
 	keys    []string
 	rows    []*R
 	invalid map[string]struct{}
@@ -29,9 +30,9 @@ func newRowCache[R any](c *cluster, s support, build func(key string) *R) *rowCa
 
 // znodeRows returns a cache with a row for each znode of a kind, keyed by path.
 func znodeRows[R any](c *cluster, kind znodes.Kind, s support, build func(*node) *R) *rowCache[R] {
-	s.homes = homes[kind]
+	s.homes = viewRoots[kind]
 	r := newRowCache(c, s, func(rel string) *R {
-		if n := c.nodes[rel]; n != nil && (!n.origin.Hidden || n.byName() || kind == znodes.KindMeta) {
+		if n := c.nodes[rel]; n != nil && (!n.origin.Hidden || n.needsOnlyName() || kind == znodes.KindMeta) {
 			return build(n)
 		}
 		return nil
@@ -106,8 +107,8 @@ func (r *rowCache[R]) merge() {
 	r.keys, r.rows = append(keys, r.keys[from:]...), slices.Clip(append(rows, r.rows[from:]...))
 }
 
-// amended returns changed copies of rows, which all readers share.
-func amended[R any](rows []*R, change func(*R)) []*R {
+// modifiedCopies applies change to copies of rows, because all readers share the originals.
+func modifiedCopies[R any](rows []*R, change func(*R)) []*R {
 	copies := make([]*R, len(rows))
 	for i, row := range rows {
 		copies[i] = new(*row)

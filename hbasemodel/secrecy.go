@@ -10,6 +10,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
+// This file tracks which znodes, and which answers of HBase's servers, must be hidden from visitors.
+
 // Public reports whether the ACL of a znode lets a client without a login read it. An unknown ACL does.
 func (z *Znode) Public() bool {
 	return len(z.ACL) == 0 || slices.ContainsFunc(z.ACL, func(e ACLEntry) bool {
@@ -27,21 +29,23 @@ type Secrecy struct {
 	Answers bool
 }
 
-// secrets is what is remembered of a cluster in which something was protected. It outlives the cluster's znodes.
+// secrets is the record of a cluster in which something has been protected. It outlives the cluster's znodes. Model.mu
+// guards it.
 type secrets struct {
+	// changes starts at 1, and only grows. It is the source of Secrecy.Generation.
 	changes int
 	login   bool
 	// tightened holds the znodes that were public before they were protected, by path below the parent.
 	tightened map[string]bool
 }
 
-// maxSecrets is the number of clusters with secrets from which deleted ones are forgotten.
+// maxSecrets is the number of records of deleted clusters above which they are forgotten.
 const maxSecrets = 4096
 
 // allClusters is the key of the secrets that apply to every cluster.
 const allClusters = ""
 
-// secretsOf returns the secrets of a cluster, which has some from now on. m.mu is held.
+// secretsOf returns the secrets of a cluster, and creates the record if there is none. m.mu is held.
 func (m *Model) secretsOf(parent string) *secrets {
 	if m.secrets[parent] == nil {
 		if len(m.secrets) >= maxSecrets+len(m.clusters)+len(m.coming) {
@@ -65,11 +69,11 @@ func (m *Model) NoteLogin(parent string) {
 	}
 }
 
-// noteACL follows the ACL of a znode that is about to be set. m.mu is held.
+// noteACL updates the cluster's secrets for the ACL of a znode that is about to be stored. m.mu is held.
 func (m *Model) noteACL(parent string, n *node) {
 	if c := m.clusters[parent]; c != nil && n.origin.Hidden {
-		// The source cannot read the ACL that hides what it has shown before.
-		was := c.held(n.rel)
+		// The source cannot read the ACL of a hidden znode. If it could read the znode before, the ACL was tightened.
+		was := c.lookUp(n.rel)
 		n.closed = n.closed || was != nil && (was.closed || !was.origin.Hidden)
 	}
 	if !n.closed {
@@ -80,7 +84,7 @@ func (m *Model) noteACL(parent string, n *node) {
 	}
 	s := m.secretsOf(parent)
 	if c := m.clusters[parent]; c != nil {
-		if was := c.held(n.rel); was != nil && !was.closed {
+		if was := c.lookUp(n.rel); was != nil && !was.closed {
 			s.tightened[n.rel] = true
 			s.changes++
 		}
@@ -138,31 +142,31 @@ func (m *Model) secrecy(parent string) (all Secrecy) {
 	if c := m.clusters[parent]; c != nil && len(c.closed) > 0 {
 		all.Answers = all.Answers || c.closed[znodes.KindTable]+c.closed[znodes.KindNamespace] > 0 ||
 			c.closed[znodes.KindPeer] > 0 ||
-			slices.ContainsFunc(namesInAnswers, func(rel string) bool { return anyUp(rel, c.isClosed) })
+			slices.ContainsFunc(namesInAnswers, func(rel string) bool { return anyOnPath(rel, c.isClosed) })
 	}
 	return all
 }
 
-// Protects reports whether the znode at path is known to be protected. Unlike the quorum, the Model also remembers
-// that of a deleted znode that was public at first.
+// Protects reports whether the znode at path is known to be protected. Unlike the quorum, the Model also remembers this
+// for a deleted znode that was public at first and protected later.
 func (m *Model) Protects(path string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for parent := path; parent != ""; parent = above(parent) {
 		if m.secrets[parent] != nil {
-			return m.closes(parent, strings.TrimPrefix(path[len(parent):], "/"))
+			return m.isProtected(parent, strings.TrimPrefix(path[len(parent):], "/"))
 		}
 	}
 	return false
 }
 
-// closes reports whether a visitor may not read a znode, which may be gone. m.mu is held.
-func (m *Model) closes(parent, rel string) bool {
+// isProtected reports whether a visitor may not read a znode, which may be gone. m.mu is held.
+func (m *Model) isProtected(parent, rel string) bool {
 	c, s := m.clusters[parent], m.secrets[parent]
 	switch {
 	case m.visitor != nil && m.visitor.Present != nil && m.visitor.Present.Protects(path.Join(parent, rel)):
 		return true
-	case c != nil && c.held(rel) != nil:
+	case c != nil && c.lookUp(rel) != nil:
 		return c.isClosed(rel)
 	}
 	return s != nil && s.tightened[rel]
@@ -173,8 +177,8 @@ func (c *cluster) isClosed(rel string) bool {
 	return n != nil && n.closed || c.backlog[rel].closed
 }
 
-// anyUp reports whether is holds for a znode or one of its ancestors, up to the cluster's parent.
-func anyUp(rel string, is func(rel string) bool) bool {
+// anyOnPath reports whether is holds for a znode or one of its ancestors, up to the cluster's parent.
+func anyOnPath(rel string, is func(rel string) bool) bool {
 	for ; !is(rel); rel = above(rel) {
 		if rel == "" {
 			return false
@@ -183,7 +187,8 @@ func anyUp(rel string, is func(rel string) bool) bool {
 	return true
 }
 
-// isHBase reports whether the cluster is an HBase rather than a job. Only then are its servers no secret.
+// isHBase reports whether the cluster is an HBase rather than a job. Only an HBase's servers are always shown to
+// visitors.
 func (c *cluster) isHBase() bool {
 	return c.chosen || c.parent == znodepaths.Parent("") || c.stage() != noHBase || c.nodes["splitWAL"] != nil
 }

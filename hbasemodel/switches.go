@@ -45,7 +45,7 @@ func (c *cluster) switchRows(o Observed) *Switches {
 	v := &Switches{Observed: o, Rows: make([]*Switch, 0, len(switches))}
 	for _, s := range switches {
 		if on, reported := c.history.inventory.Switches[s.name]; reported {
-			v.Rows = append(v.Rows, &Switch{Name: s.name, On: on, Keeping: c.reported(1, "switches")})
+			v.Rows = append(v.Rows, &Switch{Name: s.name, On: on, Keeping: c.reportedKeeping(1, "switches")})
 			continue
 		}
 		n, rows := c.nodes[s.rel], 0

@@ -8,7 +8,7 @@ import (
 
 func TestTermsSayThatTheyAreCut(t *testing.T) {
 	for former, want := range map[int]string{99: "", 100: "only the latest 100 masters are listed"} {
-		for _, servers := range []int{0, maxLeavers} { // so many later departures push older ones out
+		for _, servers := range []int{0, maxDepartures} { // so many later departures push older ones out
 			q, _ := small(t, "/hbase", Options{})
 			for n := range former {
 				at := start.Add(time.Duration(n-former) * time.Minute)

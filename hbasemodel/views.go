@@ -36,7 +36,7 @@ type Snapshot struct {
 // Clusters gives the clusters that are known: those of HBase before those of jobs (see WithoutJobs), and otherwise
 // sorted by parent.
 func (m *Model) Clusters() []*Cluster {
-	return slices.DeleteFunc(m.visibleClusters(), func(c *Cluster) bool { return !m.lists(c.Parent) })
+	return slices.DeleteFunc(m.visibleClusters(), func(c *Cluster) bool { return !m.mayListCluster(c.Parent) })
 }
 
 func (m *Model) visibleClusters() []*Cluster {
@@ -173,7 +173,7 @@ func (m *Model) Sizes(parent string) (*Sizes, error) {
 
 // read takes a view of one cluster.
 func read[V any](m *Model, parent string, take func(*cluster, Observed) V) (view V, err error) {
-	listed := m.lists(parent)
+	listed := m.mayListCluster(parent)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.visible(parent)

@@ -12,7 +12,7 @@ import (
 type Transition struct {
 	Region RegionInfo
 	State  payload.RegionState
-	// Stamp is when the state last changed, in milliseconds since the Unix epoch. It is 0 if the master does not say.
+	// Stamp is when the state last changed, in milliseconds since the Unix epoch. It is 0 if the master omits it.
 	Stamp int64
 }
 

@@ -22,7 +22,7 @@ func handshake(ctx context.Context, n net.Conn, addr string, config *tls.Config)
 	}
 	secured := tls.Client(n, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		if ctx.Err() != nil || broken(err) {
+		if ctx.Err() != nil || isConnectionError(err) {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: TLS: %w", ErrAuthentication, err)
@@ -30,14 +30,14 @@ func handshake(ctx context.Context, n net.Conn, addr string, config *tls.Config)
 	return secured, nil
 }
 
-// broken reports whether err is a failure of the connection itself, which says nothing about certificates.
-func broken(err error) bool {
+// isConnectionError reports whether err is a failure of the connection itself, which says nothing about certificates.
+func isConnectionError(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(syscall.Errno))
 }
 
-// protected is a connection with hbase.rpc.protection=integrity or privacy. Each write becomes one token, after an
+// wrappedConn is a connection with hbase.rpc.protection=integrity or privacy. Each write becomes one token, after an
 // int32 of its length (SaslWrapHandler).
-type protected struct {
+type wrappedConn struct {
 	net.Conn
 	layer    *kerberos.Layer
 	in       *bufio.Reader
@@ -47,11 +47,11 @@ type protected struct {
 
 func protect(n net.Conn, layer *kerberos.Layer, maxFrame int) net.Conn {
 	const overhead = 128
-	return &protected{Conn: n, layer: layer, in: bufio.NewReader(n), maxBytes: maxFrame + overhead}
+	return &wrappedConn{Conn: n, layer: layer, in: bufio.NewReader(n), maxBytes: maxFrame + overhead}
 }
 
 // Write implements net.Conn. It closes the connection after an error.
-func (p *protected) Write(b []byte) (int, error) {
+func (p *wrappedConn) Write(b []byte) (int, error) {
 	token, err := p.layer.Wrap(b)
 	if err == nil {
 		_, err = p.Conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(token))), token...))
@@ -64,7 +64,7 @@ func (p *protected) Write(b []byte) (int, error) {
 }
 
 // Read implements net.Conn.
-func (p *protected) Read(b []byte) (int, error) {
+func (p *wrappedConn) Read(b []byte) (int, error) {
 	for len(p.unread) == 0 {
 		if err := lateRefusal(p.in); err != nil {
 			return 0, err

@@ -11,14 +11,14 @@ import (
 	"testing/iotest"
 )
 
-// answering is a connection that ignores what is written to it.
-type answering struct {
+// cannedConn is a connection that ignores what is written to it.
+type cannedConn struct {
 	net.Conn
 	answer io.Reader
 }
 
-func (a answering) Read(b []byte) (int, error) { return a.answer.Read(b) }
-func (answering) Write(b []byte) (int, error)  { return len(b), nil }
+func (a cannedConn) Read(b []byte) (int, error) { return a.answer.Read(b) }
+func (cannedConn) Write(b []byte) (int, error)  { return len(b), nil }
 
 func TestBrokenHandshakeIsNoRefusal(t *testing.T) {
 	const badCertificate = "\x15\x03\x03\x00\x02\x02\x2a"
@@ -29,7 +29,7 @@ func TestBrokenHandshakeIsNoRefusal(t *testing.T) {
 		strings.NewReader(badCertificate): true,
 		strings.NewReader("plain text"):   true,
 	} {
-		_, err := handshake(t.Context(), answering{answer: answer}, "rs1.example:16020", &tls.Config{})
+		_, err := handshake(t.Context(), cannedConn{answer: answer}, "rs1.example:16020", &tls.Config{})
 		if err == nil || errors.Is(err, ErrAuthentication) != want {
 			t.Errorf("got %v; want an error, and ErrAuthentication: %t", err, want)
 		}

@@ -41,6 +41,7 @@ type Cluster struct {
 	session *quorum.Session // writes the persistent znodes
 	hbase   *fakehbase.HBase
 
+	// mu guards the fields below.
 	mu      sync.Mutex
 	master  *process   // nil if none is active
 	servers []*process // the live region servers
@@ -63,20 +64,20 @@ func Start(t T, regionServers int) *Cluster {
 	defer c.mu.Unlock()
 	for _, name := range []string{"", "rs", "backup-masters", "draining", "table", "splitWAL"} {
 		_, err := c.session.Create(c.ctx, path.Join(parent, name), nil, 0, zk.WorldACL(zk.PermAll))
-		c.need(err)
+		c.must(err)
 	}
 	c.master = c.start("master", c.hbase.MasterServer)
-	c.need(c.register(c.master, "master", payload.Master{Server: c.master.name}))
-	c.need(c.write("hbaseid", payload.ClusterID{ID: rand.Text()}))
-	c.need(c.write("running", payload.NewClusterUp(time.Now())))
+	c.must(c.register(c.master, "master", payload.Master{Server: c.master.name}))
+	c.must(c.write("hbaseid", payload.ClusterID{ID: rand.Text()}))
+	c.must(c.write("running", payload.NewClusterUp(time.Now())))
 	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: fakehbase.Version}}
 	for range regionServers {
 		p := c.start("regionserver", c.hbase.RegionServerAt)
 		c.servers = append(c.servers, p)
-		c.need(c.register(p, "rs/"+p.name.String(), info))
+		c.must(c.register(p, "rs/"+p.name.String(), info))
 	}
-	c.need(c.write("table/hbase:meta", payload.Table{State: payload.TableEnabled}))
-	c.need(c.moveMeta(c.servers[0].name))
+	c.must(c.write("table/hbase:meta", payload.Table{State: payload.TableEnabled}))
+	c.must(c.moveMeta(c.servers[0].name))
 	return c
 }
 
@@ -91,7 +92,7 @@ func (c *Cluster) startQuorum() {
 		MaxClientCnxns: -1,
 		Noted:          func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
 	}, mem.New())
-	c.need(err)
+	c.must(err)
 	c.t.Cleanup(func() {
 		cancel()
 		_ = c.server.Close() // its data is of no use any more
@@ -100,18 +101,18 @@ func (c *Cluster) startQuorum() {
 	c.address = port.Addr().String()
 	c.running.Go(func() { _ = c.server.Serve(port) }) // until it is closed
 	c.session, err = quorum.Connect(ctx, quorum.Options{Servers: c.Quorum(), Timeout: sessionTimeout})
-	c.need(err)
+	c.must(err)
 	c.t.Cleanup(c.session.Close)
 }
 
 func (c *Cluster) listen() net.Listener {
 	c.t.Helper()
 	port, err := net.Listen("tcp", "127.0.0.1:0")
-	c.need(err)
+	c.must(err)
 	return port
 }
 
-func (c *Cluster) need(err error) {
+func (c *Cluster) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatalf("hbasetest: %v", err)

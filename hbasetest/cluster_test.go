@@ -137,16 +137,16 @@ func TestCandidateSucceedsTheMaster(t *testing.T) {
 	need(t, err)
 }
 
-// panicky turns the failure of a test into a panic.
-type panicky struct{ *testing.T }
+// panickingT turns the failure of a test into a panic.
+type panickingT struct{ *testing.T }
 
-func (panicky) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
+func (panickingT) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
 func TestMistakesFailTheTest(t *testing.T) {
-	hbase := hbasetest.Start(panicky{t}, 1)
+	hbase := hbasetest.Start(panickingT{t}, 1)
 	hbase.CreateTable("a", "g")
 	for want, mistake := range map[string]func(){
-		"want at least 1":          func() { hbasetest.Start(panicky{t}, 0) },
+		"want at least 1":          func() { hbasetest.Start(panickingT{t}, 0) },
 		"the table a exists":       func() { hbase.CreateTable("a") },
 		"want distinct rows":       func() { hbase.CreateTable("b", "g", "g") },
 		"that are not empty":       func() { hbase.CreateTable("b", "") },

@@ -17,28 +17,32 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file has the fake masters and region servers, and the faults that a test can inject: crashes, pauses and
+// failovers.
+
 // sessionTimeout is HBase's default.
 const sessionTimeout = 90 * time.Second
 
 // process is a master or a region server. All its connections pause and die with it.
 type process struct {
-	name    payload.ServerName
-	role    string // such as master:16000, with which HBase signs its znodes
-	session *quorum.Session
-	alive   context.Context
-	kill    func()
-	buried  chan error // gets the result of Cluster.bury
+	name         payload.ServerName
+	role         string // such as master:16000, which HBase writes into the header of its znodes
+	session      *quorum.Session
+	alive        context.Context
+	kill         func()
+	deathHandled chan error // gets the result of Cluster.handleDeath
 
-	mu     sync.Mutex
-	pauses int
-	thawed chan struct{} // closed when the last pause ends
+	// mu guards the fields below.
+	mu      sync.Mutex
+	pauses  int
+	resumed chan struct{} // closed when the last pause ends
 }
 
 // start starts a process with a port and a session, but no znode yet.
 func (c *Cluster) start(role string, newServer func(payload.ServerName) *hbaserpc.Server) *process {
 	c.t.Helper()
 	port := c.listen()
-	p := &process{buried: make(chan error, 1)}
+	p := &process{deathHandled: make(chan error, 1)}
 	p.name = payload.ServerName{Host: "127.0.0.1", Port: uint16(port.Addr().(*net.TCPAddr).Port), StartCode: c.nextID()}
 	p.role = fmt.Sprint(role, ":", p.name.Port)
 	server := newServer(p.name)
@@ -57,10 +61,10 @@ func (c *Cluster) start(role string, newServer func(payload.ServerName) *hbaserp
 			if err := alive.Err(); err != nil {
 				return nil, err
 			}
-			return p.own(new(net.Dialer).DialContext(ctx, "tcp", c.address))
+			return p.trackConn(new(net.Dialer).DialContext(ctx, "tcp", c.address))
 		},
 	})
-	c.need(err)
+	c.must(err)
 	c.t.Cleanup(func() {
 		p.kill()
 		p.session.Close()
@@ -72,21 +76,21 @@ func (p *process) pause() (resume func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pauses++; p.pauses == 1 {
-		p.thawed = make(chan struct{})
+		p.resumed = make(chan struct{})
 	}
 	return sync.OnceFunc(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.pauses--; p.pauses == 0 {
-			close(p.thawed)
+			close(p.resumed)
 		}
 	})
 }
 
-// await waits while the process is paused. It fails if the process is dead.
-func (p *process) await() error {
+// waitWhilePaused waits while the process is paused. It fails if the process is dead.
+func (p *process) waitWhilePaused() error {
 	p.mu.Lock()
-	paused, thawed := p.pauses > 0, p.thawed
+	paused, thawed := p.pauses > 0, p.resumed
 	p.mu.Unlock()
 	if paused {
 		select {
@@ -97,8 +101,8 @@ func (p *process) await() error {
 	return p.alive.Err()
 }
 
-// own makes a new connection one of the process.
-func (p *process) own(c net.Conn, err error) (net.Conn, error) {
+// trackConn ties a new connection to the process, so that it pauses and closes with it.
+func (p *process) trackConn(c net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -107,27 +111,27 @@ func (p *process) own(c net.Conn, err error) (net.Conn, error) {
 
 type listener struct {
 	net.Listener
-	of *process
+	owner *process
 }
 
-func (l listener) Accept() (net.Conn, error) { return l.of.own(l.Listener.Accept()) }
+func (l listener) Accept() (net.Conn, error) { return l.owner.trackConn(l.Listener.Accept()) }
 
 // conn sends nothing while its process is paused.
 type conn struct {
 	net.Conn
-	of     *process
-	disown func() bool
+	owner   *process
+	untrack func() bool
 }
 
 func (c *conn) Write(b []byte) (int, error) {
-	if err := c.of.await(); err != nil {
+	if err := c.owner.waitWhilePaused(); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)
 }
 
 func (c *conn) Close() error {
-	c.disown()
+	c.untrack()
 	return c.Conn.Close()
 }
 
@@ -141,8 +145,8 @@ func (c *Cluster) Crash(server payload.ServerName) {
 	for retry := time.Tick(time.Millisecond); ; { // until the quorum has noticed the end of the connection
 		c.server.EndCrashed(znode.SessionID(p.session.ID()))
 		select {
-		case err := <-p.buried:
-			c.need(err)
+		case err := <-p.deathHandled:
+			c.must(err)
 			return
 		case <-retry:
 		}
@@ -170,10 +174,10 @@ func (c *Cluster) FailOver() payload.ServerName {
 	if errors.Is(err, zk.ErrNodeExists) {
 		c.t.Fatalf("hbasetest: another candidate has become the master")
 	}
-	c.need(err)
-	c.need(backup.session.Delete(c.ctx, backupPath(backup), -1))
+	c.must(err)
+	c.must(backup.session.Delete(c.ctx, backupPath(backup), -1))
 	c.master = backup
-	c.need(c.reassign())
+	c.must(c.reassign())
 	return backup.name
 }
 
@@ -186,21 +190,22 @@ func (c *Cluster) startBackup() *process {
 	p := c.start("master", c.hbase.MasterServer)
 	data := payload.Encode(p.role, payload.Master{Server: p.name})
 	_, err := p.session.Create(c.ctx, backupPath(p), data, zk.FlagEphemeral, nil)
-	c.need(err)
+	c.must(err)
 	return p
 }
 
-// register creates the ephemeral znode of a process, and buries the process when it has lost that znode.
+// register creates the ephemeral znode of a process, and runs handleDeath in the background.
 func (c *Cluster) register(p *process, name string, value payload.Encodable) error {
 	_, err := p.session.Create(c.ctx, parent+name, payload.Encode(p.role, value), zk.FlagEphemeral, nil)
 	if err == nil {
-		c.running.Go(func() { p.buried <- c.bury(p, parent+name) })
+		c.running.Go(func() { p.deathHandled <- c.handleDeath(p, parent+name) })
 	}
 	return err
 }
 
-// bury waits until a process has lost its znode, and then does what it and the master would do.
-func (c *Cluster) bury(p *process, path string) error {
+// handleDeath waits until a process has lost its znode. It then kills the process, and reassigns its regions as a
+// master would.
+func (c *Cluster) handleDeath(p *process, path string) error {
 	for {
 		_, stat, changed, err := c.session.Watch(c.ctx, path)
 		if err != nil {

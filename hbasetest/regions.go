@@ -31,7 +31,7 @@ func (c *Cluster) CreateTable(table string, splits ...string) {
 	}
 	c.tables = append(c.tables, hbaserpc.TableSchema{Table: name, Families: []hbaserpc.FamilySchema{{Name: "cf"}}})
 	c.publish()
-	c.need(c.write("table/"+name.String(), payload.Table{State: payload.TableEnabled}))
+	c.must(c.write("table/"+name.String(), payload.Table{State: payload.TableEnabled}))
 }
 
 // ServerOf returns the server to which the region of a row is assigned. The table may be hbase:meta.
@@ -69,7 +69,7 @@ func (c *Cluster) Move(table, row string, to payload.ServerName) {
 		c.t.Fatalf("hbasetest: %s is not a live region server of this cluster", to)
 	}
 	if c.parse(table) == locate.MetaTable {
-		c.need(c.moveMeta(to))
+		c.must(c.moveMeta(to))
 		return
 	}
 	c.regionOf(table, row).Server = to
@@ -79,7 +79,7 @@ func (c *Cluster) Move(table, row string, to payload.ServerName) {
 func (c *Cluster) parse(table string) payload.TableName {
 	c.t.Helper()
 	name, err := locate.ParseTable(table)
-	c.need(err)
+	c.must(err)
 	return name
 }
 

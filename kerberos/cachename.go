@@ -13,7 +13,8 @@ import (
 // javaCache returns the credentials cache that Java uses, whatever krb5.conf says.
 func javaCache() string { return "/tmp/krb5cc_" + strconv.Itoa(os.Getuid()) }
 
-// defaultCache returns the name of the cache for a default_ccache_name, or fallback if only that can be read.
+// defaultCache expands configured, a value of default_ccache_name, to the name of a cache. It returns fallback instead
+// if configured is empty, or if only the fallback's file exists.
 func defaultCache(configured, fallback string) string {
 	uid, login := strconv.Itoa(os.Getuid()), os.Getenv("USER")
 	if u, err := user.Current(); err == nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // A layer carries messages both ways, and notices those that were changed, repeated or reflected.
-func TestLayer(t *testing.T) {
+func TestLayerCarriesMessagesAndDetectsTampering(t *testing.T) {
 	r, c := ops(t)
 	for _, offered := range []byte{integrity, privacy, integrity | privacy} {
 		e := proved(t, c, acceptor(t, r))

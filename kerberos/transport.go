@@ -15,11 +15,14 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 )
 
+// This file sends requests to the KDCs of a realm over TCP. Requests are hedged: if one KDC is slow, the next is asked
+// too.
+
 const (
-	// mostReply bounds what a KDC answers, in bytes.
-	mostReply = 1 << 20
-	// kdcPatience is how long a KDC may take to answer. After kdcHeadStart, the next one is asked too.
-	kdcPatience, kdcHeadStart = 5 * time.Second, 300 * time.Millisecond
+	// maxReplyBytes bounds the size of a KDC's reply.
+	maxReplyBytes = 1 << 20
+	// kdcTimeout is how long a KDC may take to answer. After kdcHeadStart, the next one is asked too.
+	kdcTimeout, kdcHeadStart = 5 * time.Second, 300 * time.Millisecond
 )
 
 // kdcs returns the KDCs of a realm, beginning with the one that answered last.
@@ -63,7 +66,8 @@ type kdcReply struct {
 	err  error
 }
 
-// firstReply asks the KDCs in order, each with a head start. If none answers, it returns the last failure.
+// firstReply sends a request to the KDCs in order, kdcHeadStart apart or as soon as one fails, and returns the first
+// reply. If none answers, it returns the last failure.
 func (c *Client) firstReply(ctx context.Context, kdcs []string, question []byte) (r kdcReply) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -75,7 +79,7 @@ func (c *Client) firstReply(ctx context.Context, kdcs []string, question []byte)
 		if asked < len(kdcs) {
 			kdc := kdcs[asked]
 			asking.Go(func() {
-				data, err := c.tell(ctx, kdc, question)
+				data, err := c.roundTrip(ctx, kdc, question)
 				replies <- kdcReply{kdc, data, err}
 			})
 			asked, next = asked+1, time.After(kdcHeadStart)
@@ -92,40 +96,40 @@ func (c *Client) firstReply(ctx context.Context, kdcs []string, question []byte)
 	return r
 }
 
-// tell asks one KDC.
-func (c *Client) tell(ctx context.Context, kdc string, question []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, kdcPatience)
+// roundTrip sends a request to one KDC, and returns its reply.
+func (c *Client) roundTrip(ctx context.Context, kdc string, question []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, kdcTimeout)
 	defer cancel()
 	n, err := c.o.Dial(ctx, "tcp", kdc)
 	if err != nil {
 		var op *net.OpError
 		if errors.As(err, &op) && op.Op == "dial" {
-			err = op.Err // the address is said already
+			err = op.Err // the caller adds the address
 		}
 		return nil, err
 	}
 	defer n.Close()
 	defer context.AfterFunc(ctx, func() { _ = n.Close() })()
 	if _, err := n.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(question))), question...)); err != nil {
-		return nil, reasonOf(ctx, err)
+		return nil, contextErrorOr(ctx, err)
 	}
 	var head [4]byte
 	if _, err := io.ReadFull(n, head[:]); err != nil {
-		return nil, reasonOf(ctx, err)
+		return nil, contextErrorOr(ctx, err)
 	}
 	size := binary.BigEndian.Uint32(head[:])
-	if size > mostReply {
+	if size > maxReplyBytes {
 		return nil, fmt.Errorf("an answer of %d bytes", size)
 	}
 	b := make([]byte, size)
 	if _, err := io.ReadFull(n, b); err != nil {
-		return nil, reasonOf(ctx, err)
+		return nil, contextErrorOr(ctx, err)
 	}
 	return b, nil
 }
 
-// reasonOf is ctx's error where its end is why the connection broke.
-func reasonOf(ctx context.Context, err error) error {
+// contextErrorOr returns the error of ctx if it has ended, because that closes the connection, and otherwise err.
+func contextErrorOr(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

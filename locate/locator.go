@@ -103,7 +103,7 @@ func New(o Options) (*Locator, error) {
 	}
 	l := &Locator{
 		o: o, cache: newCache(o.TTL, o.MaxRegions), rpc: hbaserpc.NewClient(o.RPC), turns: make(chan struct{}, atOnce),
-		patience: defaultPatience,
+		patience: defaultRefreshTimeout,
 	}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	l.quorum = quorum{Quorum: hbaseclient.NewQuorum(o.Model, o.Away), parent: o.Parent}
@@ -143,7 +143,7 @@ func (l *Locator) Locate(ctx context.Context, table payload.TableName, row []byt
 	switch at, ok := l.known(table, row); {
 	case !ok:
 		return l.find(ctx, table, row, time.Time{})
-	case at.Stale && !l.resting():
+	case at.Stale && !l.inBackoff():
 		return l.renew(ctx, table, row)
 	default:
 		l.hits.Add(1)
@@ -269,7 +269,7 @@ func (l *Locator) ask(table payload.TableName, row []byte, since time.Time) (Loc
 		r, err = ask.one(ctx, table, row)
 		return err
 	})
-	if refutes(err) {
+	if provesNoRegion(err) {
 		l.cache.forgetRow(table, row)
 	}
 	if err != nil {

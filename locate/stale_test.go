@@ -147,7 +147,7 @@ func TestRefutedPlaceIsNotGivenAgain(t *testing.T) {
 	}
 }
 
-// A quorum with copies for clients tells of no server's death, so its places are only a fallback.
+// A quorum with copies for clients reports no server's death, so its places are only a fallback.
 func TestLastKnownPlaceInClientCopy(t *testing.T) {
 	s, meta := small(t)
 	s.begin()

@@ -23,7 +23,7 @@ func Sweep(
 ) (regions []*Region, next []byte, err error) {
 	regions, next, err = sweep(ctx, rpc, server, parsedColumns, from, most)
 	if err == nil && slices.ContainsFunc(regions, isIncomplete) {
-		// HBase can leave out named columns that a scan of the whole family returns. That one is half as large again.
+		// HBase can leave out named columns that a scan of the whole family returns. That scan is 50% larger.
 		return sweep(ctx, rpc, server, []hbaserpc.Column{{Family: []byte(catalog)}}, from, most)
 	}
 	return regions, next, err

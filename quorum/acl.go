@@ -35,8 +35,8 @@ func (s *Session) createLike(
 }
 
 // createWithCopy creates a znode with the ACL of its parent. If that would let the session create children but not
-// delete them, the session's logins get all rights too. A session without a login cannot be told from others, so
-// those who may create children without a login may then delete them.
+// delete them, the session's logins get all rights too. A session without a login cannot be distinguished from
+// others, so those who may create children without a login may then delete them.
 func (s *Session) createWithCopy(
 	ctx context.Context, parent, path znode.Path, data []byte, acl []znode.ACL, mode znode.CreateMode,
 ) (znode.Path, error) {

@@ -11,15 +11,15 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// stubborn is a connection that blocks writes from some point on until it is released. Then it accepts two more
+// blockingConn is a connection that blocks writes from some point on until it is released. Then it accepts two more
 // frames, and fails.
-type stubborn struct {
+type blockingConn struct {
 	net.Conn
 	held chan struct{} // nil until it blocks
 	left int
 }
 
-func (s *stubborn) Write(b []byte) (int, error) {
+func (s *blockingConn) Write(b []byte) (int, error) {
 	if s.held == nil {
 		return s.Conn.Write(b)
 	}
@@ -39,7 +39,7 @@ func (silent) Printf(string, ...any) {}
 func TestGoZookeeper(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		inVain, dialled := 0, []string{}
-		var way *stubborn
+		var way *blockingConn
 		conn, events, err := zk.Connect([]string{"a:1", "b:2"}, 10*time.Second, zk.WithLogger(silent{}),
 			zk.WithHostProvider(&Hosts{InVain: func() { inVain++ }}),
 			zk.WithDialer(func(_, address string, _ time.Duration) (net.Conn, error) {
@@ -47,7 +47,7 @@ func TestGoZookeeper(t *testing.T) {
 					return nil, errRoute
 				}
 				nc, err := r.dial(t.Context())
-				way = &stubborn{Conn: nc, left: 2}
+				way = &blockingConn{Conn: nc, left: 2}
 				return Steady{Conn: way}, err
 			}))
 		if err != nil {

@@ -1,5 +1,5 @@
-// Package roster tells a Go program which master of an HBase cluster is active and which region servers are live, now
-// and after each change.
+// Package roster reports which master of an HBase cluster is active and which region servers are live, now and after
+// each change.
 //
 //	quorum := roster.Options{Servers: []string{"zk1:2181", "zk2:2181", "zk3:2181"}}
 //	for now, away := range roster.Follow(ctx, quorum) {

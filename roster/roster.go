@@ -99,7 +99,7 @@ func (f *follower) failed(why error) {
 	f.yield(f.last, why)
 }
 
-// roster reads the model. The only error of its views is that the cluster does not exist yet.
+// roster reads the model. Its views fail only if the cluster does not exist yet.
 func (f *follower) roster() (r Roster) {
 	if masters, err := f.Masters(f.parent); err == nil && masters.Active != nil {
 		r.Master = masters.Active.Server

@@ -64,7 +64,7 @@ func example(ctx context.Context) (err error) {
 		return err
 	}
 	fmt.Println("made:", orders.Name(), orders.State)
-	// The version tells whether somebody else has changed the table since.
+	// The version shows whether somebody else has changed the table since.
 	orders, err = tables.SetState(ctx, term, orders.Name(), orders.Version, payload.TableDisabled)
 	if err != nil {
 		return err

@@ -7,8 +7,7 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/codec"
 )
 
-// MarshalJSON shows a peer without what may be secret: of its configuration and
-// its data only the keys, and no unknown fields.
+// MarshalJSON omits what may be secret: the values of the peer's configuration and data, and unknown fields.
 func (p PeerConfig) MarshalJSON() ([]byte, error) {
 	type shown PeerConfig // the same, without this method
 	peer := struct {
@@ -25,13 +24,12 @@ func (p PeerConfig) MarshalJSON() ([]byte, error) {
 	return json.Marshal(peer)
 }
 
-// PeerConfig is ZooKeeper.proto's (since 2.1 Replication.proto's) ReplicationPeer:
-// the data of replication/peers/*, 1.x to 3.x (ReplicationPeerConfigUtil).
+// PeerConfig is the message ReplicationPeer of ZooKeeper.proto, or since HBase 2.1 of Replication.proto. It is the data
+// of replication/peers/* in HBase 1.x to 3.x (ReplicationPeerConfigUtil).
 type PeerConfig struct {
-	// ClusterKey is quorum:port:parent of the other cluster, or since 2.6 a
-	// URI; empty where the endpoint needs none.
+	// ClusterKey is the other cluster's quorum:port:parent, or since 2.6 a URI. It is empty if the endpoint needs none.
 	ClusterKey string `json:"clusterKey,omitempty"`
-	// Endpoint is the class that ships, empty for HBase's own.
+	// Endpoint is the class that ships the edits, or empty for HBase's default.
 	Endpoint      string      `json:"endpoint,omitempty"`
 	Data          []BytesPair `json:"-"`
 	Configuration []Pair      `json:"-"`
@@ -40,14 +38,13 @@ type PeerConfig struct {
 	Namespaces []string        `json:"namespaces,omitempty"`
 	// Bandwidth is the limit in bytes a second per server, 0 for none.
 	Bandwidth int64 `json:"bandwidth,omitempty"`
-	// ReplicateAll and what it leaves out exist since 2.1. All is nil where
-	// the writer did not say, as 1.x does.
+	// ReplicateAll and the exclusions exist since 2.1. ReplicateAll is nil if it was not written, as in 1.x.
 	ReplicateAll      *bool           `json:"replicateAll,omitempty"`
 	ExcludeTables     []TableFamilies `json:"excludeTables,omitempty"`
 	ExcludeNamespaces []string        `json:"excludeNamespaces,omitempty"`
-	// Serial: since 2.1, in the order of the edits.
+	// Serial means that edits are replicated in their original order. It exists since 2.1.
 	Serial bool `json:"serial,omitempty"`
-	// RemoteWALDir: 3.x, a peer of synchronous replication.
+	// RemoteWALDir is set for a peer of synchronous replication, in 3.x.
 	RemoteWALDir string `json:"remoteWalDir,omitempty"`
 	Unknown      Bytes  `json:"-"`
 }
@@ -85,7 +82,7 @@ func (p PeerConfig) Summary() string {
 	return s
 }
 
-// TableFamilies is TableCF: a table, and of its families these, or all.
+// TableFamilies is TableCF: a table and some of its column families. An empty list means all of them.
 type TableFamilies struct {
 	Table    TableName `json:"table,omitzero"`
 	Families []string  `json:"families,omitempty"`

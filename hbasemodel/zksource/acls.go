@@ -11,14 +11,14 @@ import (
 // aclsPerTick bounds how many ACLs are read again in each tick.
 const aclsPerTick = 200
 
-// rights says how much a Source has to know about ACLs.
-type rights struct {
+// aclTracking holds the flags that decide how closely a Source follows ACLs.
+type aclTracking struct {
 	loggedIn atomic.Bool // its sessions may read what others may not
 	recheck  atomic.Bool // see RecheckACLs
 }
 
-// RecheckACLs makes a Source notice new ACLs, which no watch reports. It then reads those of up to 200
-// znodes a second in turn, but none below a protected znode.
+// RecheckACLs makes a Source notice changes of ACLs, which no watch reports. It then reads the ACLs of all znodes in
+// rotation, up to 200 a second, except below a protected znode.
 func (s *Source) RecheckACLs() { s.recheck.Store(true) }
 
 // noticeLogins returns dial, which also notes connections that are wrapped in TLS or SASL.
@@ -32,7 +32,7 @@ func (s *Source) noticeLogins(dial hosts.DialFunc) hosts.DialFunc {
 	}
 }
 
-// recheckACLs has the next ACLs read again. It rests for one tick between two rounds.
+// recheckACLs queues the next batch of ACLs to be read again. It pauses for one tick between two rounds.
 func (f *follower) recheckACLs() {
 	if !f.recheck.Load() {
 		return

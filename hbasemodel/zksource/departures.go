@@ -13,46 +13,49 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// No watch reports that a departure was corrected, as when the master tells of an abort. So a root is asked at each
-// tick for busyTicks after its last news, and otherwise once in idleTicks.
+// This file reads two things that hquorum offers at special paths, and ZooKeeper does not: why servers have left, and
+// the addresses from which their sessions connect.
+
+// No watch fires when a departure is corrected, as when the master reports an abort. So a root is polled at every tick
+// for busyTicks after it last had new departures, and otherwise once in idleTicks.
 const busyTicks, idleTicks = 30, 10
 
-// inquiry is what a follower has asked about the departures below one root.
-type inquiry struct {
-	cursor   uint64
-	refused  bool // the server does not tell, as ZooKeeper never does
-	lastNews int  // the tick of the last answer with rows
+// departurePoll is a follower's state in polling for the departures below one root.
+type departurePoll struct {
+	cursor       uint64
+	unsupported  bool // the server provides no departures, as with ZooKeeper
+	lastRowsTick int  // the tick of the last answer with rows
 }
 
-// inquire tells the sink the departures below a root that it does not know yet.
-func (f *follower) inquire(ctx context.Context, root *node) error {
+// pollDepartures fetches the new departures below a root, and sends them to the sink.
+func (f *follower) pollDepartures(ctx context.Context, root *node) error {
 	q := f.inquiries[root]
 	if q == nil {
-		q = &inquiry{refused: f.namesOnly, lastNews: -busyTicks}
+		q = &departurePoll{unsupported: f.namesOnly, lastRowsTick: -busyTicks}
 		f.inquiries[root] = q
 	}
-	var news []hbasemodel.Departure
-	for more := !q.refused; more; {
+	var rows []hbasemodel.Departure
+	for more := !q.unsupported; more; {
 		answer, err := f.link.departures(ctx, q.cursor, root.path)
-		if q.refused = errors.Is(err, proto.NoNode); err != nil && !q.refused {
+		if q.unsupported = errors.Is(err, proto.NoNode); err != nil && !q.unsupported {
 			return err
 		}
-		news, q.cursor, more = append(news, answer.Rows...), answer.Cursor, answer.More
+		rows, q.cursor, more = append(rows, answer.Rows...), answer.Cursor, answer.More
 	}
-	slices.SortStableFunc(news, func(a, b hbasemodel.Departure) int { return a.Left.Compare(b.Left) })
-	for _, d := range news {
+	slices.SortStableFunc(rows, func(a, b hbasemodel.Departure) int { return a.Left.Compare(b.Left) })
+	for _, d := range rows {
 		f.sink.Departed(d)
-		f.news, q.lastNews = true, f.ticks
+		f.news, q.lastRowsTick = true, f.ticks
 	}
 	return nil
 }
 
-// inquireNew asks about the roots that were told since the last call. Before the first Ready it asks about all,
-// because the sink may remember servers that have left while the tree was read.
-func (f *follower) inquireNew(ctx context.Context) error {
+// pollNewRoots polls the roots that were sent to the sink since the last call. Before the first Ready it polls all
+// roots, because the sink may remember servers that have left while the tree was read.
+func (f *follower) pollNewRoots(ctx context.Context) error {
 	for root, q := range f.inquiries {
 		if q == nil || !f.ready {
-			if err := f.inquire(ctx, root); err != nil {
+			if err := f.pollDepartures(ctx, root); err != nil {
 				return err
 			}
 		}
@@ -60,12 +63,12 @@ func (f *follower) inquireNew(ctx context.Context) error {
 	return nil
 }
 
-// inquireDue asks about the roots whose turn it is at this tick.
-func (f *follower) inquireDue(ctx context.Context) error {
+// pollDueRoots polls the roots that are due at this tick.
+func (f *follower) pollDueRoots(ctx context.Context) error {
 	f.ticks++
 	for root, q := range f.inquiries {
-		if q != nil && (f.ticks-q.lastNews <= busyTicks || f.ticks%idleTicks == 0) {
-			if err := f.inquire(ctx, root); err != nil {
+		if q != nil && (f.ticks-q.lastRowsTick <= busyTicks || f.ticks%idleTicks == 0) {
+			if err := f.pollDepartures(ctx, root); err != nil {
 				return err
 			}
 		}
@@ -73,8 +76,8 @@ func (f *follower) inquireDue(ctx context.Context) error {
 	return nil
 }
 
-// loses reports whether v shows that a znode is gone whose departure may have been recorded.
-func (v *visit) loses() bool {
+// showsDeparture reports whether v found a znode gone for which the server may have recorded a departure.
+func (v *visit) showsDeparture() bool {
 	if v.n.kind != shown || !v.n.told {
 		return false
 	}
@@ -100,7 +103,7 @@ func (v *visit) loses() bool {
 
 func (n *node) mayBeEphemeral() bool { return n.hidden || n.stat.EphemeralOwner != 0 }
 
-// root returns the highest znode above n that is shown.
+// root returns the highest ancestor of n that is sent to the sink.
 func (n *node) root() *node {
 	for n.depth > 0 {
 		n = n.parent
@@ -108,7 +111,7 @@ func (n *node) root() *node {
 	return n
 }
 
-// departures reads one answer. The error matches proto.NoNode if the server does not tell.
+// departures reads one page of departures. The error matches proto.NoNode if the server does not provide them.
 func (l *link) departures(
 	ctx context.Context, cursor uint64, root string,
 ) (answer proto.Departures[hbasemodel.Departure], err error) {
@@ -137,14 +140,14 @@ func (l *link) departures(
 	return answer, nil
 }
 
-// keepsDepartures reports whether the server of the latest Follow has told all departures that it was asked for.
+// keepsDepartures reports whether the server of the latest Follow has returned all departures that it was asked for.
 func (s *Source) keepsDepartures() bool {
 	l := s.session.Load()
 	return l != nil && l.told.Load() && !l.withheld.Load()
 }
 
 // Origins returns the host:port from which the sessions of masters and region servers last connected, as far as this
-// client may read their znodes. It works while Follow runs. ZooKeeper does not tell: try Sessions there.
+// client may read their znodes. It works while Follow runs. ZooKeeper does not provide this: try Sessions there.
 func (s *Source) Origins(ctx context.Context) (map[hbasemodel.SessionID]string, error) {
 	l := s.session.Load()
 	if l == nil {
@@ -153,15 +156,15 @@ func (s *Source) Origins(ctx context.Context) (map[hbasemodel.SessionID]string, 
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	data, _, err := l.Get(ctx, proto.OriginsPath, false)
-	var told proto.Origins
+	var response proto.Origins
 	if err == nil {
-		err = json.Unmarshal(data, &told)
+		err = json.Unmarshal(data, &response)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the servers' addresses: %w", err)
 	}
-	origins := make(map[hbasemodel.SessionID]string, len(told))
-	for id, address := range told {
+	origins := make(map[hbasemodel.SessionID]string, len(response))
+	for id, address := range response {
 		origins[hbasemodel.SessionID(id)] = address
 	}
 	return origins, nil

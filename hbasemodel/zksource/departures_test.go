@@ -41,8 +41,8 @@ type pair struct {
 	asked         atomic.Int32 // the sources' requests for departures
 }
 
-// newPair returns a quorum with a cluster under /hbase. Unless secondTells, that server is like one of release 1.7.
-func newPair(t *testing.T, secondTells bool) *pair {
+// newPair returns a quorum with a cluster under /hbase. Unless secondReports, that server is like release 1.7.
+func newPair(t *testing.T, secondReports bool) *pair {
 	store := memstore.NewServer(memstore.Options{})
 	open := func(id string, tells bool) *zkserver.Server {
 		c := zkserver.Config{ID: id, MaxClientCnxns: -1}
@@ -60,7 +60,7 @@ func newPair(t *testing.T, secondTells bool) *pair {
 		t.Cleanup(func() { _ = s.Close() })
 		return s
 	}
-	p := &pair{T: t, first: open("first", true), second: open("second", secondTells)}
+	p := &pair{T: t, first: open("first", true), second: open("second", secondReports)}
 	p.current.Store(p.second)
 	p.admin = p.client()
 	sourcetest.Create(t, p.admin, "/hbase", "/hbase/hbaseid", "/hbase/rs")
@@ -171,7 +171,7 @@ func (publicity) MemberName(id string) string { return "member " + id }
 func (p publicity) Shows(znode.Path) (servers, abortReasons bool) { return p.servers, p.reasons }
 
 // The first event has the cause, and both a follower and a latecomer know what the server itself knows.
-func TestCauses(t *testing.T) {
+func TestCausesReachFollowersAndLatecomers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, true)
 		source := p.source(Options{})
@@ -219,7 +219,7 @@ func TestCausesOfALongPast(t *testing.T) {
 	})
 }
 
-// A server that does not tell is asked once. When it dies, the next one explains what has happened.
+// A server that provides no departures is asked once. When it dies, the next one explains what has happened.
 func TestCausesAcrossServers(t *testing.T) {
 	for name, acl := range map[string][]zk.ACL{"open": everybody, "hidden": onlyMe} {
 		t.Run(name, func(t *testing.T) {
@@ -249,7 +249,7 @@ func TestCausesAcrossServers(t *testing.T) {
 	}
 }
 
-func TestCorrections(t *testing.T) {
+func TestCorrectionsOfDeparturesReachAFollower(t *testing.T) {
 	for _, c := range []struct {
 		public        zkserver.Publicity
 		after, within time.Duration

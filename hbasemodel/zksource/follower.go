@@ -45,7 +45,7 @@ type follower struct {
 	loggedIn  bool // the session may read what others may not
 
 	// inquiries has the roots that were told. The value is nil until the first request.
-	inquiries map[*node]*inquiry
+	inquiries map[*node]*departurePoll
 	ticks     int
 
 	// See recheckACLs.
@@ -55,7 +55,7 @@ type follower struct {
 
 func newFollower(l *link, sink hbasemodel.Sink, roots []string) *follower {
 	f := &follower{
-		link: l, sink: sink, nodes: map[string]*node{}, inquiries: map[*node]*inquiry{}, news: true,
+		link: l, sink: sink, nodes: map[string]*node{}, inquiries: map[*node]*departurePoll{}, news: true,
 		jobs: make(chan visit), results: make(chan visit, readers), recheck: new(atomic.Bool),
 	}
 	for _, r := range roots {
@@ -216,7 +216,7 @@ func (f *follower) prune() {
 }
 
 func (f *follower) tell(ctx context.Context) error {
-	if err := f.inquireNew(ctx); err != nil {
+	if err := f.pollNewRoots(ctx); err != nil {
 		return err
 	}
 	f.news, f.overdue, f.ready = false, false, true
@@ -233,7 +233,7 @@ func (f *follower) tick(ctx context.Context) error {
 	f.looks = append(f.looks, f.later...)
 	f.later = nil
 	f.recheckACLs()
-	if err := f.inquireDue(ctx); err != nil {
+	if err := f.pollDueRoots(ctx); err != nil {
 		return err
 	}
 	if f.news && f.overdue && f.awaited == 0 && f.surveyed() {

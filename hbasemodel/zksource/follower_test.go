@@ -154,8 +154,8 @@ func TestTornVisit(t *testing.T) {
 func TestChangesThatNeverPause(t *testing.T) {
 	d := newDesk(t)
 	d.answer(found(d.send("/a", needAll), 1))
-	d.inquiries[d.nodes["/a"]] = &inquiry{refused: true} // there is no server to ask
-	d.link.mark("/a", needData)                          // it has changed again
+	d.inquiries[d.nodes["/a"]] = &departurePoll{unsupported: true} // there is no server to ask
+	d.link.mark("/a", needData)                                    // it has changed again
 	d.absorb()
 	for range 2 {
 		if _, ready := d.m.Tree(); ready || d.settled() {

@@ -76,7 +76,7 @@ type Source struct {
 	o        Options
 	hosts    *hosts.List
 	noQueues bool
-	*rights
+	*aclTracking
 
 	silent  atomic.Bool          // the last attempt to connect has failed, and has met a silent server
 	session atomic.Pointer[link] // the latest Follow's, nil if there is none
@@ -107,7 +107,7 @@ func New(o Options) (*Source, error) {
 	if o.Dial == nil {
 		o.Dial = hosts.Dial
 	}
-	s := &Source{o: o, rights: &rights{}}
+	s := &Source{o: o, aclTracking: &aclTracking{}}
 	s.loggedIn.Store(len(o.Auth) > 0)
 	s.hosts = hosts.New(o.Servers, s.noticeLogins(o.Dial))
 	return s, nil

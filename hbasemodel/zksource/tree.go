@@ -104,8 +104,8 @@ func (f *follower) received(ctx context.Context, v visit) error {
 	} else {
 		f.looking--
 	}
-	if v.loses() && !n.dropped { // a departure is recorded with the deletion, so the server knows it by now
-		if err := f.inquire(ctx, n.root()); err != nil {
+	if v.showsDeparture() && !n.dropped { // a departure is recorded with the deletion, so the server knows it by now
+		if err := f.pollDepartures(ctx, n.root()); err != nil {
 			return err
 		}
 	}

@@ -15,19 +15,21 @@ import (
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
+// This file keeps a model of the quorum up to date for a client, and tracks whether the quorum is reachable.
+
 // ErrQuorum means that the quorum is unreachable.
 var ErrQuorum = errors.New("the quorum is unreachable")
 
-var errUnseen = errors.New("it was not reached yet")
+var errNotLoaded = errors.New("it was not reached yet")
 
 // Quorum is a model of a quorum, with the state of the connection to it. Create it with NewQuorum or Follow.
 type Quorum struct {
 	*hbasemodel.Model
 	// Away returns why the quorum is unreachable at the moment, or nil.
 	Away func() error
-	// tried is closed when the first attempt to load the tree has succeeded or failed, or when following stops. It is
-	// nil if there is nothing to wait for.
-	tried <-chan struct{}
+	// firstAttemptDone is closed when the first attempt to load the tree has succeeded or failed, or when following
+	// stops. It is nil if there is nothing to wait for.
+	firstAttemptDone <-chan struct{}
 }
 
 // NewQuorum returns a Quorum for a model that the caller keeps up to date. If away is nil, the quorum always counts as
@@ -52,17 +54,17 @@ func (q *Quorum) Unseen() error {
 	if _, seen := q.Observed(); seen {
 		return nil
 	}
-	return fmt.Errorf("%w: %w", ErrQuorum, cmp.Or(q.Away(), errUnseen))
+	return fmt.Errorf("%w: %w", ErrQuorum, cmp.Or(q.Away(), errNotLoaded))
 }
 
 // Tried waits until the first attempt to load the tree has succeeded or failed. If ctx ends first, the error matches
 // both ErrQuorum and ctx's error.
 func (q *Quorum) Tried(ctx context.Context) error {
-	if q.tried == nil {
+	if q.firstAttemptDone == nil {
 		return nil
 	}
 	select {
-	case <-q.tried:
+	case <-q.firstAttemptDone:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", cmp.Or(q.Unseen(), ErrQuorum), ctx.Err())
@@ -77,38 +79,38 @@ func Follow(
 		source = remote.WithoutQueues()
 	}
 	first, done := context.WithCancel(ctx)
-	f := &follower{Model: hbasemodel.New(hbasemodel.Options{Parents: []string{parent}}), tried: done}
-	f.fault.Store(&errUnseen)
+	f := &follower{Model: hbasemodel.New(hbasemodel.Options{Parents: []string{parent}}), markAttempted: done}
+	f.lastError.Store(&errNotLoaded)
 	follow := func(ctx context.Context) {
-		defer f.fault.Store(&errUnseen)
+		defer f.lastError.Store(&errNotLoaded)
 		hbasemodel.Follow(ctx, source, f, func(why error, began bool) {
-			f.fault.Store(&why)
-			f.tried()
+			f.lastError.Store(&why)
+			f.markAttempted()
 			if began {
 				log.Warn().Err(why).Msg("the quorum is away")
 			}
 		})
 	}
 	group.Go(ctx, func() { supervisor.New(log).Part("model").Run(ctx, follow) })
-	return &Quorum{Model: f.Model, Away: f.away, tried: first.Done()}
+	return &Quorum{Model: f.Model, Away: f.away, firstAttemptDone: first.Done()}
 }
 
-// follower is a model that knows why it is not up to date.
+// follower is a model that also records why it is not up to date.
 type follower struct {
 	*hbasemodel.Model
-	fault atomic.Pointer[error] // nil while the model is up to date
-	tried func()
+	lastError     atomic.Pointer[error] // nil while the model is up to date
+	markAttempted func()
 }
 
 // Ready implements hbasemodel.Sink.
 func (f *follower) Ready(zxid int64, at time.Time) {
 	f.Model.Ready(zxid, at)
-	f.fault.Store(nil)
-	f.tried()
+	f.lastError.Store(nil)
+	f.markAttempted()
 }
 
 func (f *follower) away() error {
-	if fault := f.fault.Load(); fault != nil {
+	if fault := f.lastError.Load(); fault != nil {
 		return *fault
 	}
 	return nil

@@ -9,6 +9,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
+// This file decides which clusters get hquorum's Kerberos credentials, and records in the model which ones got any.
+
 // UntrustedError means that hquorum has withheld its Kerberos credentials from a cluster.
 type UntrustedError struct{ why string }
 
@@ -17,7 +19,7 @@ func (e *UntrustedError) Error() string {
 	return "hquorum does not log in with Kerberos, because " + e.why
 }
 
-// TrustAdvice says what to do about an UntrustedError.
+// TrustAdvice returns the advice to show with an UntrustedError.
 func TrustAdvice() string {
 	return "if the cluster is yours, name it" + textfmt.FlagOrField(
 		": with --cluster for a command without --admin, and with --znode-parent for hquorum serve "+
@@ -30,8 +32,8 @@ const defaultParent = "/hbase"
 
 // Trust decides which clusters get hquorum's Kerberos credentials.
 //
-// Any client of the quorum can create znodes that look like a cluster and name a port of its own, and can pass a login
-// at that port on to a real server. The ACLs prove nothing by themselves, because the client can set any ACL. So a
+// Any client of the quorum can create znodes that look like a cluster and name a port of its own, and can relay a login
+// from that port to a real server. The ACLs prove nothing by themselves, because the client can set any ACL. So a
 // cluster is trusted only if the operator has named it, or if it is where HBase is by default and no other cluster was
 // there before it.
 type Trust struct {
@@ -44,7 +46,7 @@ type Trust struct {
 func (t Trust) Options(o hbaserpc.Options, parent string) hbaserpc.Options {
 	callers := o.MayLogIn
 	o.MayLogIn = func(protected bool) error {
-		if why := t.doubt(parent, protected); why != "" {
+		if why := t.distrustReason(parent, protected); why != "" {
 			return &UntrustedError{why}
 		}
 		if callers != nil {
@@ -55,8 +57,8 @@ func (t Trust) Options(o hbaserpc.Options, parent string) hbaserpc.Options {
 	return NoteLogins(o, t.Model, parent)
 }
 
-// doubt returns why a cluster must not get a login, or "". For protected, see hbaserpc.Options.MayLogIn.
-func (t Trust) doubt(parent string, protected bool) string {
+// distrustReason returns why a cluster must not get a login, or "". For protected, see hbaserpc.Options.MayLogIn.
+func (t Trust) distrustReason(parent string, protected bool) string {
 	if slices.ContainsFunc(t.Named, func(named string) bool { return "/"+strings.Trim(named, "/") == parent }) {
 		return ""
 	}
@@ -80,13 +82,13 @@ func (t Trust) doubt(parent string, protected bool) string {
 	return ""
 }
 
-// HasCredentials reports whether every call with these options shows a Kerberos ticket or a certificate.
+// HasCredentials reports whether every call with these options presents a Kerberos ticket or a certificate.
 func HasCredentials(o hbaserpc.Options) bool {
 	return o.Authentication == hbaserpc.Kerberos ||
 		o.TLS != nil && (len(o.TLS.Certificates) > 0 || o.TLS.GetClientCertificate != nil)
 }
 
-// NoteLogins returns o, changed so that the model learns when the cluster under parent gets credentials.
+// NoteLogins returns a copy of o that calls m.NoteLogin whenever credentials are sent to the cluster under parent.
 func NoteLogins(o hbaserpc.Options, m *hbasemodel.Model, parent string) hbaserpc.Options {
 	if HasCredentials(o) {
 		m.NoteLogin(parent)

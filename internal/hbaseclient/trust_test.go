@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-func TestTrust(t *testing.T) {
+func TestTrustAllowsLoginsOnlyToNamedOrDefaultClusters(t *testing.T) {
 	const always, ifProtected, never = "always", "if protected", "never"
 	open := []hbasemodel.ACLEntry{{Scheme: "world", ID: "anyone", Perms: "cdrwa"}}
 	secured := []hbasemodel.ACLEntry{{Scheme: "sasl", ID: "hbase", Perms: "cdrwa"}}

@@ -68,12 +68,14 @@ var ErrTicket = fmt.Errorf("%w", hbaserpc.ErrAuthentication)
 // WebClient reads the web ports of one cluster.
 type WebClient struct {
 	o hbaserpc.Options
-	// Znodes do not say what a port requires. A cluster's ports are usually alike, so Get starts with what it has seen.
+	// Znodes do not show what a port requires. A cluster's ports are usually alike, so Get first tries what last
+	// worked.
 	https, spnego atomic.Bool
 	credentials   atomic.Pointer[kerberos.Client]
 }
 
-// NewWebClient returns a WebClient with the credentials for calls to HBase. Their Dial is given IP addresses.
+// NewWebClient returns a WebClient that uses the same credentials as RPCs with the options o. It passes only IP
+// addresses to o.Dial.
 func NewWebClient(o hbaserpc.Options) *WebClient {
 	if o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
@@ -145,7 +147,7 @@ func (c *WebClient) send(ctx context.Context, r request) error {
 	}
 	response, err := exchange(stream, get) // closing its body would read all of it
 	if err != nil {
-		return explain(err)
+		return sanitizeError(err)
 	}
 	refused := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden
 	kind := hbaserpc.ErrAuthentication
@@ -181,8 +183,8 @@ func exchange(stream io.ReadWriter, get *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// explain replaces an error of exchange, which can quote what the server sent.
-func explain(err error) error {
+// sanitizeError replaces an error of exchange, because that could quote what the server sent.
+func sanitizeError(err error) error {
 	var op *net.OpError
 	switch {
 	case errors.As(err, new(x509.HostnameError)):
@@ -198,8 +200,8 @@ func explain(err error) error {
 
 const negotiate = "Negotiate"
 
-// offer is SPNEGO's first token (RFC 4178, 4.2.1).
-type offer struct {
+// negTokenInit is SPNEGO's first token (RFC 4178, 4.2.1).
+type negTokenInit struct {
 	SPNEGO asn1.ObjectIdentifier
 	Init   struct {
 		Mechanisms []asn1.ObjectIdentifier `asn1:"explicit,tag:0"`
@@ -207,8 +209,8 @@ type offer struct {
 	} `asn1:"explicit,tag:0"`
 }
 
-// logIn adds a ticket for HTTP/host to a request. Its receiver could pass it on to any web port of that host, so the
-// certificate or the address must show that the receiver is that host.
+// logIn adds a ticket for HTTP/host to a request. The receiver could relay the ticket to any web port of that host, so
+// the certificate or the address must prove that the receiver is that host.
 func (c *WebClient) logIn(get *http.Request, at WebPort, https bool) (*kerberos.Exchange, error) {
 	if at.Guessed && !https {
 		return nil, errors.New("the server's name does not resolve to its address, so a login needs hbase.ssl.enabled")
@@ -230,7 +232,7 @@ func (c *WebClient) logIn(get *http.Request, at WebPort, https bool) (*kerberos.
 	if err != nil {
 		return nil, err
 	}
-	o := offer{SPNEGO: asn1.ObjectIdentifier(gssapi.OIDSPNEGO.OID())}
+	o := negTokenInit{SPNEGO: asn1.ObjectIdentifier(gssapi.OIDSPNEGO.OID())}
 	o.Init.Mechanisms = []asn1.ObjectIdentifier{asn1.ObjectIdentifier(gssapi.OIDKRB5.OID())}
 	o.Init.Token, _, err = login.Step(nil)
 	if err != nil {
@@ -244,7 +246,7 @@ func (c *WebClient) logIn(get *http.Request, at WebPort, https bool) (*kerberos.
 	return login, nil
 }
 
-// openCredentials keeps the credentials open, because they cache the tickets.
+// openCredentials returns the Kerberos client. It opens it once and keeps it, because the client caches the tickets.
 func (c *WebClient) openCredentials() (*kerberos.Client, error) {
 	if c.o.Credentials == nil {
 		return nil, kerberos.ErrNoCredentials

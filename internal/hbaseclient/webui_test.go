@@ -87,7 +87,7 @@ func (s *site) answer(in *bufio.Reader) string {
 	if s.logins == nil {
 		return ok + "page"
 	}
-	var o offer
+	var o negTokenInit
 	token, _ := base64.StdEncoding.DecodeString(text) // a bad one is refused below
 	_, _ = asn1.UnmarshalWithParams(token, &o, "application,tag:0")
 	if _, err := s.logins.Begin().Step(o.Init.Token); err != nil || !sent {

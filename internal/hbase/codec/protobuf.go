@@ -13,10 +13,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Magic begins a body that holds a protobuf.
+// This file decodes and encodes the protobuf messages in HBase's znodes. Unknown fields are kept, and an error names
+// the field and the offset at which a message is malformed.
+
+// Magic is the prefix with which HBase marks a protobuf in a znode.
 const Magic = "PBUF"
 
-// CutMagic cuts the magic off a body.
+// CutMagic returns body without the prefix Magic, and reports whether it had it.
 func CutMagic(body []byte) ([]byte, bool) { return bytes.CutPrefix(body, []byte(Magic)) }
 
 // AppendPBUF appends the magic and a message.
@@ -24,7 +27,7 @@ func AppendPBUF(dst []byte, p proto.Message, unknown []byte) []byte {
 	return Marshal(append(dst, Magic...), p, unknown)
 }
 
-// Proto is the protobuf type M behind a pointer.
+// Proto constrains a type parameter to *M, where M is a generated protobuf message.
 type Proto[M any] interface {
 	*M
 	proto.Message
@@ -43,16 +46,16 @@ func Unmarshal[M any, P Proto[M], T any](b []byte, convert func(P) T) (x T, err 
 	return convert(p), nil
 }
 
-// Marshal appends a protobuf message and unknown fields of it. It cannot fail: strings
-// may hold any bytes.
+// Marshal appends a protobuf message, followed by its unknown fields. It cannot fail, because strings may hold any
+// bytes.
 func Marshal(dst []byte, p proto.Message, unknown []byte) []byte {
 	dst, _ = proto.MarshalOptions{AllowPartial: true}.MarshalAppend(dst, p)
 	return append(dst, unknown...)
 }
 
-// Unknown takes the unknown fields out of a message. Behind them come those of the
-// messages inside, each as that field with nothing else in it: protobuf merges the two
-// when they are read. Who keeps those of a message inside apart takes them first.
+// Unknown removes the unknown fields from a message, and returns them. The unknown fields of each nested message
+// follow, wrapped in the field that holds that message, so that protobuf merges them back when the result is decoded.
+// To keep a nested message's unknown fields separate, call Unknown on that message first.
 func Unknown(p proto.Message) []byte { return takeUnknown(p.ProtoReflect()) }
 
 func takeUnknown(m protoreflect.Message) []byte {
@@ -79,7 +82,7 @@ func takeUnknown(m protoreflect.Message) []byte {
 	return taken
 }
 
-// Each converts a list.
+// Each applies convert to each element of a list.
 func Each[F, T any](list []F, convert func(F) T) []T {
 	var all []T
 	for _, x := range list {
@@ -88,15 +91,15 @@ func Each[F, T any](list []F, convert func(F) T) []T {
 	return all
 }
 
-// WireError says where a protobuf broke. It matches ErrMalformed.
+// WireError describes where a protobuf is malformed. It matches ErrMalformed.
 type WireError struct {
 	// Message is the HBase message that was being read, such as "Master".
 	Message string
-	// Field is the number of the field, 0 where not even its tag was readable.
+	// Field is the number of the field, or 0 if its tag could not be read.
 	Field int
 	// Offset is the position of the field in the bytes of the message.
 	Offset int
-	// Err is the reason; a *WireError again where a message inside broke.
+	// Err is the reason. It is another *WireError if a nested message is malformed.
 	Err error
 }
 
@@ -107,7 +110,7 @@ func (e *WireError) Error() string {
 	return fmt.Sprintf("%s field %d at byte %d: %v", e.Message, e.Field, e.Offset, e.Err)
 }
 
-// Unwrap gives the reason and ErrMalformed.
+// Unwrap returns ErrMalformed and the reason.
 func (e *WireError) Unwrap() []error { return []error{ErrMalformed, e.Err} }
 
 // ErrMalformed matches the errors for bytes that are not the expected message.

@@ -9,11 +9,12 @@ import (
 	"unicode/utf8"
 )
 
-// LineCap is how much of one text a summary shows, in bytes.
+// This file formats untrusted bytes and protobuf enums for one-line summaries.
+
+// LineCap is the length in bytes at which a summary truncates a string.
 const LineCap = 160
 
-// Clean makes a text of unknown origin fit into a line: what does not print is
-// escaped, what is long is cut.
+// Clean makes an untrusted string fit on one line. It escapes unprintable characters, and truncates it at LineCap.
 func Clean(s string) string {
 	cut := len(s) > LineCap
 	if cut {
@@ -48,7 +49,7 @@ func isBadRune(s string) bool {
 	return n == 1
 }
 
-// IsText says that bytes read as a text of one or more lines.
+// IsText reports whether b is printable UTF-8 text of one or more lines. It is false for empty input.
 func IsText(b []byte) bool {
 	if len(b) == 0 || !utf8.Valid(b) {
 		return false
@@ -61,8 +62,7 @@ func IsText(b []byte) bool {
 	return true
 }
 
-// EnumName gives the name of a protobuf enum's number, and the number itself
-// where there is no name.
+// EnumName returns the name of a protobuf enum's value, or the number if it has no name.
 func EnumName(names []string, n int32) string {
 	if n >= 0 && int(n) < len(names) && names[n] != "" {
 		return names[n]
@@ -70,12 +70,12 @@ func EnumName(names []string, n int32) string {
 	return strconv.Itoa(int(n))
 }
 
-// BinaryText shows bytes as HBase's Bytes.toStringBinary does.
-// It shows no more of them than clean does.
+// BinaryText formats bytes as HBase's Bytes.toStringBinary does. It leaves out the bytes that Clean would truncate.
 func BinaryText(b []byte) string {
 	return string(AppendBinaryText(nil, b[:min(len(b), LineCap+1)]))
 }
 
+// AppendBinaryText appends all of b in the format of BinaryText.
 func AppendBinaryText(dst, b []byte) []byte {
 	for _, c := range b {
 		if c >= ' ' && c <= '~' && c != '\\' {
@@ -87,7 +87,7 @@ func AppendBinaryText(dst, b []byte) []byte {
 	return dst
 }
 
-// List joins the first few texts of a long list.
+// List joins the first few elements of a list with commas, and adds the number of the others.
 func List[T any](all []T, text func(T) string) string {
 	const most = 6
 	var s strings.Builder
@@ -104,7 +104,7 @@ func List[T any](all []T, text func(T) string) string {
 	return s.String()
 }
 
-// ParseEnum reads what enumName gives.
+// ParseEnum is the inverse of EnumName. what names the enum in the error.
 func ParseEnum[E ~int32 | ~uint8](e *E, what string, names []string, text []byte) error {
 	if i := slices.Index(names, string(text)); i >= 0 && len(text) > 0 {
 		*e = E(i)

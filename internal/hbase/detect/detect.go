@@ -1,7 +1,8 @@
-// Package stayout keeps a Go program that has named no parent znode out of an HBase of Java servers.
+// Package detect finds out whether a Java HBase uses a parent znode. That keeps a Go program that has named no parent
+// znode from joining such a cluster by accident.
 //
 // The evidence is the znode splitWAL. HBase creates it when it starts (ZKWatcher.createBaseZNodes), before it elects a
-// master or lists the region servers. Go programs never do.
+// master or lists the region servers. Go programs never create it.
 package detect
 
 import (
@@ -31,9 +32,12 @@ type Client interface {
 	Watch(ctx context.Context, path string) (data []byte, stat *zk.Stat, changed <-chan struct{}, err error)
 }
 
-// Watch protects a program whose setting for the parent is setting. If that is empty, and HBase has used the default
-// parent, Watch returns ErrHBase. If HBase starts there later, it ends arrived, which nothing else ends. ctx bounds
-// only the call. The caller must call stop, even after an error.
+// Watch guards a program against sharing the default parent with HBase. setting is the parent that the program was
+// configured with. If it is not empty, Watch does nothing.
+//
+// Otherwise, Watch returns ErrHBase if HBase has used the default parent. If HBase starts there later, the context
+// arrived is cancelled, which happens for no other reason. ctx bounds only the call. The caller must call stop, even
+// after an error.
 func Watch(ctx context.Context, c Client, setting string) (arrived context.Context, stop func(), err error) {
 	if setting != "" {
 		return context.Background(), func() {}, nil
@@ -73,8 +77,8 @@ func await(ctx context.Context, c Client, parent string, changed <-chan struct{}
 	}
 }
 
-// Check returns ErrHBase if HBase has used parent. Otherwise changed is closed when it does. Check outlasts a broken
-// connection.
+// Check returns ErrHBase if HBase has used parent. Otherwise changed is closed when it does. Check retries while the
+// session is disconnected.
 func Check(ctx context.Context, c Client, parent string) (changed <-chan struct{}, err error) {
 	for {
 		_, stat, changed, err := c.Watch(ctx, path.Join(parent, "splitWAL"))

@@ -50,7 +50,7 @@ func (s *Source) Read(ctx context.Context, path string) (hbasemodel.Znode, []str
 	if !ok {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w", path, hbasemodel.ErrNoZnode)
 	}
-	return translated(p, n), children, nil
+	return convertZnode(p, n), children, nil
 }
 
 // Sessions implements hbasemodel.Quorum: all sessions there are, sorted by id, with

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Source is an hbasemodel.Quorum.
+// Source is the hbasemodel.Quorum of a zkserver.Server in this process.
 type Source struct {
 	server *zkserver.Server
 	scope  zkserver.TreeScope
@@ -22,9 +22,9 @@ type Source struct {
 
 var _ hbasemodel.Quorum = (*Source)(nil)
 
-// New returns a source that tells all below roots, which need not exist yet.
-// Without roots it tells every znode that is the root of a cluster
-// (znodepaths.MarkedAt), from when it is until it is deleted. The error is znodepaths.Clean's.
+// New returns a source that reports all znodes below roots, which need not exist yet. Without roots, it reports each
+// znode that is the parent of a cluster (see znodepaths.MarkedAt), from the moment it qualifies until it is deleted.
+// The error comes from znodepaths.Clean.
 func New(server *zkserver.Server, roots ...string) (*Source, error) {
 	clean, err := znodepaths.Clean(roots)
 	if err != nil {
@@ -37,8 +37,8 @@ func New(server *zkserver.Server, roots ...string) (*Source, error) {
 	return s, nil
 }
 
-// Follow implements hbasemodel.Source. It returns ctx's error, that the server
-// was closed, or Server.Health's error while the store is out of reach.
+// Follow implements hbasemodel.Source. It returns when ctx ends, when the server is closed, or with the error of
+// Server.Health when the store is unreachable.
 func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	if err := s.health(ctx); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	defer cancel(nil)
 	var group supervisor.Group
 	group.Go(ctx, func() { s.ail(healthy, cancel) })
-	err := s.server.FollowTree(healthy, s.scope, translator{sink})
+	err := s.server.FollowTree(healthy, s.scope, sinkAdapter{sink})
 	if ctx.Err() == nil && healthy.Err() != nil {
 		err = context.Cause(healthy)
 	}
@@ -56,13 +56,13 @@ func (s *Source) Follow(ctx context.Context, sink hbasemodel.Sink) error {
 	return err
 }
 
-// Author implements hbasemodel.Attributor.
+// Author implements sourceapi.Attributor.
 func (s *Source) Author(zxid int64) (hbasemodel.Author, bool) {
 	session, address, known := s.server.Author(znode.Zxid(zxid))
 	return hbasemodel.Author{Session: hbasemodel.SessionID(session), Address: address}, known
 }
 
-// RequiresLogin reports whether the server serves no client without a login.
+// RequiresLogin reports whether the server refuses clients that have not logged in.
 func (s *Source) RequiresLogin() bool { return s.server.Words().RequiresLogin() }
 
 // Corrector returns a function that adds to a departure what a server has learned since that was recorded.
@@ -79,16 +79,16 @@ func Corrector(server *zkserver.Server) func(hbasemodel.Departure) hbasemodel.De
 	}
 }
 
-// translator tells an hbasemodel.Sink what a zkserver.TreeSink is told.
-type translator struct{ hbasemodel.Sink }
+// sinkAdapter adapts an hbasemodel.Sink to zkserver.TreeSink.
+type sinkAdapter struct{ hbasemodel.Sink }
 
-func (t translator) Put(path znode.Path, n *tree.Node) { t.Sink.Put(translated(path, n)) }
+func (t sinkAdapter) Put(path znode.Path, n *tree.Node) { t.Sink.Put(convertZnode(path, n)) }
 
-func (t translator) Delete(path znode.Path, zxid znode.Zxid) {
+func (t sinkAdapter) Delete(path znode.Path, zxid znode.Zxid) {
 	t.Sink.Delete(string(path), int64(zxid))
 }
 
-func (t translator) Departed(d zkserver.Departure) {
+func (t sinkAdapter) Departed(d zkserver.Departure) {
 	t.Sink.Departed(hbasemodel.Departure{
 		Path: string(d.Path), Session: hbasemodel.SessionID(d.Session), Czxid: int64(d.Czxid), Since: d.Since,
 		Left:  d.Left,
@@ -101,10 +101,10 @@ func (t translator) Departed(d zkserver.Departure) {
 	})
 }
 
-func (t translator) Ready(zxid znode.Zxid, at time.Time) { t.Sink.Ready(int64(zxid), at) }
+func (t sinkAdapter) Ready(zxid znode.Zxid, at time.Time) { t.Sink.Ready(int64(zxid), at) }
 
-// translated shares the data with n.
-func translated(path znode.Path, n *tree.Node) hbasemodel.Znode {
+// convertZnode converts the znode n at path. The result shares its data with n.
+func convertZnode(path znode.Path, n *tree.Node) hbasemodel.Znode {
 	stat := n.Stat()
 	return hbasemodel.Znode{
 		Path: string(path), Data: n.Data, ACL: translatedACL(n.ACL),

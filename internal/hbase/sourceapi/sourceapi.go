@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-// Historian is a hbasemodel.Quorum that keeps a history of changes.
+// Historian is an hbasemodel.Quorum that keeps a history of changes.
 type Historian interface {
 	// Changes calls each for every matching change, in chronological order. It returns the time from which the history
 	// is complete, which is of.Since or later.
@@ -18,7 +18,7 @@ type Historian interface {
 	Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) error
 }
 
-// Changed selects changes.
+// Changed selects the changes that Historian.Changes reports.
 type Changed struct {
 	// Path is the znode's path. Below includes its subtree.
 	Path  string
@@ -60,7 +60,7 @@ type Outages interface {
 	Outages(since time.Time) ([]hbasemodel.Outage, error)
 }
 
-// Load describes the work and the troubles of one server of the quorum, for up to a minute from At.
+// Load holds the statistics of one server of the quorum, for up to a minute from At.
 type Load struct {
 	At time.Time
 	// Requests is the number of requests per second, and Slow is the number of slow ones among them.
@@ -81,7 +81,7 @@ type Loads interface {
 	Loads(since time.Time) ([]Load, error)
 }
 
-// TrafficRecorder is a hbasemodel.Quorum that records what clients did in vain.
+// TrafficRecorder is an hbasemodel.Quorum that records its clients' failed attempts.
 type TrafficRecorder interface {
 	hbasemodel.Quorum
 	// Traffic returns those records. The error matches hbasemodel.ErrNotTold if they are not known.

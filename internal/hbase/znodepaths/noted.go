@@ -14,10 +14,11 @@ func Filter(parents []string) func(znode.Path) bool {
 	return func(p znode.Path) bool { return Noted(string(p), parents) || apps.Server(string(p)) }
 }
 
-// Below splits a path into the parent of a cluster and the rest, without the
-// slash between them. The parents are roots. Without any, the parent is the child of / above the path, but for
-// ZooKeeper's own, or a deeper znode if the path ends like that of a server or of hbase:meta. It is false for a path
-// that is not below a parent.
+// Below splits a path into the parent znode of a cluster and the rest, without the slash between them. ok is false if
+// the path is not below a parent.
+//
+// The parents are roots. If roots is empty, the parent is the path's top-level znode, except /zookeeper. It is a deeper
+// znode if the path ends like the znode of a server, of the cluster's ID or of hbase:meta.
 func Below(path string, roots []string) (parent, rel string, ok bool) {
 	if len(roots) == 0 {
 		return belowAny(path)
@@ -48,7 +49,7 @@ func belowAny(path string) (parent, rel string, ok bool) {
 	return parent, path[len(parent)+1:], true
 }
 
-// split cuts a path at its last slash. There is one.
+// split cuts a path at its last slash, which must exist.
 func split(path string) (dir, name string) {
 	slash := strings.LastIndexByte(path, '/')
 	return path[:slash], path[slash+1:]
@@ -65,9 +66,9 @@ func belowTop(path string) (parent, rel string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// Noted reports whether a znode is one whose owner's leaving matters to HBase: a
-// master, a backup master, a region server, or the one that rolls the token keys,
-// below one of roots or, without any, below any znode but /. It does not allocate.
+// Noted reports whether path is the ephemeral znode of an HBase server: a master, a backup master, a region server, or
+// the server that rolls the token keys. The path must be below one of roots or, if roots is empty, below any znode but
+// /. Noted does not allocate.
 func Noted(path string, roots []string) bool {
 	_, rel, ok := Below(path, roots)
 	if !ok {
@@ -81,21 +82,20 @@ func Noted(path string, roots []string) bool {
 	return ok && (dir == "rs" || dir == "backup-masters") && name != "" && !strings.Contains(name, "/")
 }
 
-// Sought reports whether a znode is one that HBase's clients look for a cluster
-// by: hbaseid, meta-region-server or master below one of roots or below any child
-// of /, since a client that misses it looks below the wrong parent. The first two count at any depth. It does not
-// allocate.
+// Sought reports whether path is one of the znodes that HBase's clients read to find a cluster: hbaseid,
+// meta-region-server or master. They count below one of roots, and also below any top-level znode, because a client
+// that does not find them may be using the wrong parent. The first two count at any depth. Sought does not allocate.
 func Sought(path string, roots []string) bool {
 	if len(roots) > 0 {
-		if _, rel, ok := Below(path, roots); ok && sought(rel) {
+		if _, rel, ok := Below(path, roots); ok && isLookupZnode(rel) {
 			return true
 		}
 	}
 	parent, rel, ok := belowAny(path)
-	return ok && sought(rel) && (rel != "master" || strings.LastIndexByte(parent, '/') == 0)
+	return ok && isLookupZnode(rel) && (rel != "master" || strings.LastIndexByte(parent, '/') == 0)
 }
 
-func sought(rel string) bool {
+func isLookupZnode(rel string) bool {
 	switch rel {
 	case "hbaseid", "meta-region-server", "master":
 		return true

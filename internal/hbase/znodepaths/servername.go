@@ -6,14 +6,14 @@ import (
 	"strconv"
 )
 
-// forms matches host,port,startcode and host:port.
-var forms = regexp.MustCompile(`^[^,]+,(\d+),(\d+)$|^(?:[^:\[]*|\[.*:.*]):(\d+)$`)
+// serverNamePattern matches host,port,startcode and host:port.
+var serverNamePattern = regexp.MustCompile(`^[^,]+,(\d+),(\d+)$|^(?:[^:\[]*|\[.*:.*]):(\d+)$`)
 
 // IsServerName reports whether HBase's master accepts name below the znode rs, that is, whether HBase's
 // ServerName.parseServerName parses it without an exception. That allows more forms than region servers write, which
 // are all that payload.ParseServerName accepts.
 func IsServerName(name string) bool {
-	parts := forms.FindStringSubmatch(name)
+	parts := serverNamePattern.FindStringSubmatch(name)
 	if parts == nil {
 		return false
 	}

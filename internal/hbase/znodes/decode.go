@@ -10,36 +10,36 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
-// Value is a znode's data, decoded as far as they can be.
+// This file has Decode, which picks the decoder for a znode by its path, and the helpers that all decoders share.
+
+// Value is a znode's data, decoded as far as possible.
 type Value struct {
-	// Kind and Name are the znode's place; Name is the last element of its
-	// path, empty for the cluster's parent.
+	// Kind follows from the znode's path. Name is the last element of that path, and empty for the cluster's parent.
 	Kind Kind
 	Name string
 	// Form says how the body was written.
 	Form payload.Form
-	// Framed and Writer are those of the Frame.
+	// Framed and Writer are copied from the data's payload.Frame.
 	Framed bool
 	Writer string
-	// Length is that of the data in bytes, frame and all.
+	// Length is the size of the data in bytes, including the frame.
 	Length int
 	// Message is nil for a znode without a payload, for one that did not
 	// decode and for one that this package does not know.
 	Message payload.Message
-	// Body is what stands behind the frame, in the memory of the data. It is
-	// nil where the data are null, the frame is broken or the body is secret.
+	// Body is the data after the frame, and shares its memory. It is nil if the data is null, the frame is broken or
+	// the body is secret.
 	Body []byte
-	// Err is why the data did not decode. It matches one of this package's
-	// errors; a znode that HBase leaves without a payload has none.
+	// Err is why the data could not be decoded, and matches one of package payload's errors. It is nil for a znode that
+	// HBase leaves without a payload.
 	Err error
 
 	note string
 }
 
-// Decode reads the data of the znode at rel, a path below a cluster's parent:
-// "rs/a,16020,1700000000000", or "" for the parent itself. The names are
-// HBase's default ones. Nil data are null data. It never fails: what cannot be
-// decoded is told in the Value.
+// Decode decodes the data of the znode at rel, a path below a cluster's parent, such as "rs/a,16020,1700000000000", or
+// "" for the parent itself. It assumes HBase's default names for znodes. A nil slice stands for null data. Decode never
+// fails: it reports errors in Value.Err.
 func Decode(rel string, data []byte) Value {
 	rel = strings.TrimPrefix(rel, "/")
 	r := lookup(rel)
@@ -59,7 +59,7 @@ func Decode(rel string, data []byte) Value {
 	return v
 }
 
-// Summary says in one line for people what the znode means.
+// Summary describes the znode in one line, for people.
 func (v Value) Summary() string {
 	switch {
 	case v.Err != nil && v.Body != nil:
@@ -79,8 +79,8 @@ func (v Value) Summary() string {
 	return s
 }
 
-// MarshalJSON shows all of a value but its body: kind, name, form, framed, writer,
-// length, summary, message and problem, the error's text. It shows no secrets.
+// MarshalJSON encodes everything but the body: kind, name, form, framed, writer, length, summary, message, and problem,
+// which is the text of the error. It reveals no secrets.
 func (v Value) MarshalJSON() ([]byte, error) {
 	shown := struct {
 		Kind    Kind            `json:"kind"`
@@ -99,7 +99,8 @@ func (v Value) MarshalJSON() ([]byte, error) {
 	return json.Marshal(shown)
 }
 
-// decodeFilled is decodePBUF for what HBase makes empty, and then fills.
+// decodeFilled is like decodePBUF, but accepts an empty body, because HBase creates some znodes empty and fills them
+// later.
 func decodeFilled[M any, P codec.Proto[M], T any](body []byte, convert func(P) T) (T, payload.Form, error) {
 	x, form, err := decodePBUF(body, convert)
 	if len(body) == 0 {
@@ -141,8 +142,7 @@ func pair(p *pb.NameStringPair) payload.Pair {
 
 func text(b []byte) string { return string(b) }
 
-// describe says what bytes look like that were not decoded. It shows text, and
-// of anything else only how much there is.
+// describe describes a body that was not decoded. It quotes text, and gives only the size of anything else.
 func describe(body []byte) string {
 	switch formOf(body) {
 	case payload.FormNull:

@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/codec"
 )
 
-// What is neither in the frame nor behind "PBUF", and what should be.
-func TestForms(t *testing.T) {
+// The cases are data without a frame or without "PBUF", both where HBase accepts that and where it does not.
+func TestDecodeRecognizesLegacyAndMalformedForms(t *testing.T) {
 	const w = "w"
 	seal := func(s string) string { return string(payload.SealSalted(w, []byte(s), recordedSalt)) }
 	old := payload.ServerName{Host: "h.example", Port: 60000, StartCode: 1700000000123}
@@ -116,8 +116,8 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// A secret leaves no trace in what is handed on, wherever it is under tokenauth.
-func TestSecret(t *testing.T) {
+// A secret leaves no trace in the decoded value, wherever it is under tokenauth.
+func TestSecretNeverAppearsInADecodedValue(t *testing.T) {
 	const secret = "s3cr3t-k3y"
 	for _, path := range []string{"tokenauth/keys/7", "tokenauth/keys/7/x", "tokenauth/other"} {
 		for _, data := range [][]byte{payload.Seal("master:1", []byte(secret)), []byte(secret),

@@ -8,6 +8,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
+// This file decodes the znodes that only HBase 1.x has: regions in transition, table locks, and recovering regions.
+
 // RegionTransition is ZooKeeper.proto's RegionTransition: the data of
 // region-in-transition/*, 1.x (ZKAssign). 2.x assigns by procedures.
 type RegionTransition struct {
@@ -17,12 +19,12 @@ type RegionTransition struct {
 	// Created is in milliseconds since the Unix epoch.
 	Created int64              `json:"createdMs,omitempty"`
 	Server  payload.ServerName `json:"server"`
-	// Payload belongs to the event, for a split the daughters.
+	// Payload depends on the event. For a split, it holds the daughter regions.
 	Payload payload.Bytes `json:"payload,omitempty"`
 	Unknown payload.Bytes `json:"unknown,omitempty"`
 }
 
-// DecodeRegionTransition reads a body.
+// DecodeRegionTransition decodes the body of such a znode.
 func DecodeRegionTransition(body []byte) (RegionTransition, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RegionTransition) RegionTransition {
 		return RegionTransition{
@@ -41,10 +43,10 @@ func (t RegionTransition) Summary() string {
 // 1.x (TableLockManager).
 type TableLock struct {
 	Table payload.TableName `json:"table,omitzero"`
-	// Owner is the zero value where not said.
+	// Owner is the zero value if the lock names none.
 	Owner    payload.ServerName `json:"owner"`
 	ThreadID int64              `json:"threadId,omitempty"`
-	// Shared: a read lock.
+	// Shared means that it is a read lock.
 	Shared  bool   `json:"shared,omitempty"`
 	Purpose string `json:"purpose,omitempty"`
 	// Created is in milliseconds since the Unix epoch.
@@ -52,7 +54,7 @@ type TableLock struct {
 	Unknown payload.Bytes `json:"unknown,omitempty"`
 }
 
-// DecodeTableLock reads a body.
+// DecodeTableLock decodes the body of such a znode.
 func DecodeTableLock(body []byte) (TableLock, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.TableLock) TableLock {
 		return TableLock{
@@ -74,19 +76,19 @@ func (l TableLock) Summary() string {
 // RegionSequences is RegionStoreSequenceIds: the data of
 // recovering-regions/REGION/SN, 1.x's distributed log replay.
 type RegionSequences struct {
-	// LastFlushed is the last sequence id of which everything is on disk.
+	// LastFlushed is the sequence id up to which all edits are on disk.
 	LastFlushed uint64          `json:"lastFlushed"`
 	Stores      []StoreSequence `json:"stores,omitempty"`
 	Unknown     payload.Bytes   `json:"unknown,omitempty"`
 }
 
-// StoreSequence is StoreSequenceId, one column family's.
+// StoreSequence is StoreSequenceId: the sequence id of one column family.
 type StoreSequence struct {
 	Family   string `json:"family"`
 	Sequence uint64 `json:"sequence"`
 }
 
-// DecodeRegionSequences reads a body.
+// DecodeRegionSequences decodes the body of such a znode.
 func DecodeRegionSequences(body []byte) (RegionSequences, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RegionStoreSequenceIds) RegionSequences {
 		return RegionSequences{p.GetLastFlushedSequenceId(), codec.Each(p.StoreSequenceId, storeSequence),

@@ -10,8 +10,10 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
-// DecodePeer reads a body. As HBase does it takes the cluster key as plain
-// text, with FormLegacy.
+// This file decodes the znodes of replication peers.
+
+// DecodePeer decodes the body of replication/peers/*. Like HBase, it also accepts a cluster key in plain text, and then
+// returns FormLegacy.
 func DecodePeer(body []byte) (payload.PeerConfig, payload.Form, error) {
 	p, form, err := decodePBUF(body, peer)
 	if form == payload.FormUnknown {
@@ -34,7 +36,7 @@ func peer(p *pb.ReplicationPeer) payload.PeerConfig {
 		RemoteWALDir: p.GetRemoteWalDir(),
 		Unknown:      codec.Unknown(p),
 	}
-	// 1.x has the bandwidth at another number.
+	// HBase 1.x stores the bandwidth under another field number.
 	var old pb.OldReplicationPeer
 	if proto.Unmarshal(x.Unknown, &old) == nil && old.Bandwidth != nil {
 		x.Bandwidth, x.Unknown = old.GetBandwidth(), codec.Unknown(&old)
@@ -48,14 +50,14 @@ func tableFamilies(p *pb.TableCF) payload.TableFamilies {
 	return payload.TableFamilies{tableName(p.TableName), codec.Each(p.Families, text)}
 }
 
-// ReplicationState is the data of replication/peers/*/peer-state, 1.x to 3.x:
-// the message of that name (ZKReplicationPeerStorage).
+// ReplicationState is the protobuf message in replication/peers/*/peer-state, in HBase 1.x to 3.x
+// (ZKReplicationPeerStorage).
 type ReplicationState struct {
 	State   payload.PeerState `json:"state"`
 	Unknown payload.Bytes     `json:"unknown,omitempty"`
 }
 
-// DecodeReplicationState reads a body.
+// DecodeReplicationState decodes the body of such a znode.
 func DecodeReplicationState(body []byte) (ReplicationState, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.ReplicationState) ReplicationState {
 		return ReplicationState{payload.PeerState(p.GetState()), codec.Unknown(p)}
@@ -70,14 +72,14 @@ func (r ReplicationState) AppendBody(dst []byte) []byte {
 // Summary implements Message.
 func (r ReplicationState) Summary() string { return r.State.String() }
 
-// SyncReplicationState is the data of replication/peers/*/sync-rep-state and
-// new-sync-rep-state, 3.x: the message of that name.
+// SyncReplicationState is the protobuf message in replication/peers/*/sync-rep-state and new-sync-rep-state, in HBase
+// 3.x.
 type SyncReplicationState struct {
 	State   payload.SyncState `json:"state"`
 	Unknown payload.Bytes     `json:"unknown,omitempty"`
 }
 
-// DecodeSyncReplicationState reads a body.
+// DecodeSyncReplicationState decodes the body of such a znode.
 func DecodeSyncReplicationState(body []byte) (SyncReplicationState, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.SyncReplicationState) SyncReplicationState {
 		return SyncReplicationState{payload.SyncState(p.GetState()), codec.Unknown(p)}
@@ -93,7 +95,7 @@ type PeerTables struct {
 	Text string `json:"text"`
 }
 
-// DecodePeerTables reads a body.
+// DecodePeerTables decodes the body of such a znode.
 func DecodePeerTables(body []byte) (PeerTables, payload.Form, error) {
 	switch {
 	case len(body) == 0:

@@ -8,16 +8,14 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
-// ProcedureBytes is what a procedure's coordinator hands its members in
-// flush-table-proc/acquired/* and rolllog-proc/acquired/*, and what a member
-// answers in */reached/PROC/*: bytes behind "PBUF" that only that procedure
-// knows, for a flush the column families (ZKProcedureCoordinator,
-// ZKProcedureMemberRpcs).
+// ProcedureBytes is the opaque data after "PBUF" that a procedure's coordinator passes to its members in
+// flush-table-proc/acquired/* and rolllog-proc/acquired/*, and that a member returns in */reached/PROC/*. Its format
+// depends on the procedure. For a flush, it has the column families (ZKProcedureCoordinator, ZKProcedureMemberRpcs).
 type ProcedureBytes struct {
 	Data payload.Bytes `json:"data"`
 }
 
-// DecodeProcedureBytes reads a body.
+// DecodeProcedureBytes decodes the body of such a znode.
 func DecodeProcedureBytes(body []byte) (ProcedureBytes, payload.Form, error) {
 	data, ok := codec.CutMagic(body)
 	switch {
@@ -64,7 +62,7 @@ func (s StackElement) String() string {
 	return fmt.Sprintf("%s.%s(%s:%d)", s.Class, s.Method, s.File, s.Line)
 }
 
-// DecodeForeignException reads a body. An abort without bytes gives no reason.
+// DecodeForeignException decodes the body of such a znode. An empty body is an abort without a reason.
 func DecodeForeignException(body []byte) (ForeignException, payload.Form, error) {
 	return decodeFilled(body, func(p *pb.ForeignExceptionMessage) ForeignException {
 		e := p.GetGenericException()

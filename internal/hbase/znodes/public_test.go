@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// payload.Decode agrees with the inventory on the kinds that it knows, and returns no message for the others.
+// payload.Decode agrees with Decode on the kinds that it knows, and returns no message for the others.
 func TestPublicDecode(t *testing.T) {
 	known := map[Kind]bool{
 		KindMaster: true, KindBackupMaster: true, KindRegionServer: true, KindMeta: true, KindTable: true,

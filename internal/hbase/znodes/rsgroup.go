@@ -18,7 +18,7 @@ type RSGroup struct {
 	Unknown       payload.Bytes  `json:"unknown,omitempty"`
 }
 
-// DecodeRSGroup reads a body.
+// DecodeRSGroup decodes the body of such a znode.
 func DecodeRSGroup(body []byte) (RSGroup, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.RSGroupInfo) RSGroup {
 		return RSGroup{p.GetName(), codec.Each(p.Servers, serverName), codec.Each(p.Tables, tableName),

@@ -13,16 +13,16 @@ import (
 // HBase puts eight random bytes, the salt, into the header of a znode's data, and no reader interprets them
 // (ZKMetadata). A candidate's salt begins with four fixed bytes. Otherwise its data is the same as a Java master's.
 
-const mark = "hqGo"
+const candidateMark = "hqGo"
 
 // CandidateSalt returns a new salt for a candidate's znodes.
 func CandidateSalt() (salt [payload.SaltSize]byte) {
-	_, _ = rand.Read(salt[copy(salt[:], mark):]) // it never fails
+	_, _ = rand.Read(salt[copy(salt[:], candidateMark):]) // it never fails
 	return salt
 }
 
 // IsCandidate reports whether a znode's data has a salt from CandidateSalt.
 func IsCandidate(data []byte) bool {
 	frame, err := payload.Open(data)
-	return err == nil && bytes.HasPrefix(frame.Salt, []byte(mark))
+	return err == nil && bytes.HasPrefix(frame.Salt, []byte(candidateMark))
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/hquorum/hquorum/internal/hbase/pb"
 )
 
+// This file decodes the znodes of the AccessController and the VisibilityController.
+
 // Permissions is AccessControl.proto's UsersAndPermissions: the data of
 // acl/TABLE, acl/@NAMESPACE and acl/hbase:acl (global), 1.x to 3.x with the
 // AccessController (ZKPermissionWatcher, PermissionStorage).
@@ -18,20 +20,19 @@ type Permissions struct {
 	Unknown payload.Bytes     `json:"unknown,omitempty"`
 }
 
-// UserPermissions are one user's, or a group's, whose name starts with '@'.
+// UserPermissions are the permissions of one user, or of a group if the name starts with '@'.
 type UserPermissions struct {
 	User    string        `json:"user"`
 	Grants  []Grant       `json:"grants"`
 	Unknown payload.Bytes `json:"unknown,omitempty"`
 }
 
-// Grant is Permission with the one of GlobalPermission, NamespacePermission and
-// TablePermission that its scope names.
+// Grant is a Permission, merged with its GlobalPermission, NamespacePermission or TablePermission, depending on the
+// scope.
 type Grant struct {
 	Scope     GrantScope `json:"scope"`
 	Namespace string     `json:"namespace,omitempty"`
-	// Table is the zero value, Family and Qualifier are empty, where the
-	// grant does not name them.
+	// Table, Family and Qualifier are zero values if the grant does not name them.
 	Table     payload.TableName `json:"table,omitzero"`
 	Family    string            `json:"family,omitempty"`
 	Qualifier string            `json:"qualifier,omitempty"`
@@ -39,7 +40,7 @@ type Grant struct {
 	Unknown   payload.Bytes     `json:"unknown,omitempty"`
 }
 
-// DecodePermissions reads a body. HBase makes the znode empty, then fills it.
+// DecodePermissions decodes the body of such a znode. HBase creates it empty, and fills it later.
 func DecodePermissions(body []byte) (Permissions, payload.Form, error) {
 	return decodeFilled(body, func(p *pb.UsersAndPermissions) Permissions {
 		return Permissions{codec.Each(p.UserPermissions, userPermissions), codec.Unknown(p)}
@@ -72,7 +73,7 @@ func (p Permissions) Summary() string {
 	})
 }
 
-// letters gives the actions as HBase's shell does: RWXCA.
+// letters formats the actions as HBase's shell does: RWXCA.
 func (g Grant) letters() string {
 	const letters = "RWXCA"
 	var s strings.Builder
@@ -86,7 +87,7 @@ func (g Grant) letters() string {
 	return s.String()
 }
 
-// GrantScope is Permission.Type; unlisted numbers stay as they are.
+// GrantScope is Permission.Type. Unknown values are kept as numbers.
 type GrantScope int32
 
 // The scopes.
@@ -100,10 +101,10 @@ var grantScopeNames = []string{1: "Global", 2: "Namespace", 3: "Table"}
 
 func (s GrantScope) String() string { return codec.EnumName(grantScopeNames, int32(s)) }
 
-// MarshalText gives the name.
+// MarshalText returns the name.
 func (s GrantScope) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Action is Permission.Action; unlisted numbers stay as they are.
+// Action is Permission.Action. Unknown values are kept as numbers.
 type Action int32
 
 // The actions.
@@ -119,7 +120,7 @@ var actionNames = []string{"READ", "WRITE", "EXEC", "CREATE", "ADMIN"}
 
 func (a Action) String() string { return codec.EnumName(actionNames, int32(a)) }
 
-// MarshalText gives the name.
+// MarshalText returns the name.
 func (a Action) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
 // VisibilityLabels is VisibilityLabels.proto's VisibilityLabelsRequest: the
@@ -135,7 +136,7 @@ type Label struct {
 	Ordinal uint32 `json:"ordinal"`
 }
 
-// DecodeVisibilityLabels reads a body. HBase makes the znode empty.
+// DecodeVisibilityLabels decodes the body of such a znode. HBase creates it empty, and fills it later.
 func DecodeVisibilityLabels(body []byte) (VisibilityLabels, payload.Form, error) {
 	return decodeFilled(body, func(p *pb.VisibilityLabelsRequest) VisibilityLabels {
 		return VisibilityLabels{codec.Each(p.VisLabel, label), codec.Unknown(p)}
@@ -164,7 +165,7 @@ type UserAuthorizations struct {
 	Labels []uint32 `json:"labels"`
 }
 
-// DecodeAuthorizations reads a body. HBase makes the znode empty.
+// DecodeAuthorizations decodes the body of such a znode. HBase creates it empty, and fills it later.
 func DecodeAuthorizations(body []byte) (Authorizations, payload.Form, error) {
 	return decodeFilled(body, func(p *pb.MultiUserAuthorizations) Authorizations {
 		return Authorizations{codec.Each(p.UserAuths, userAuthorizations), codec.Unknown(p)}

@@ -8,8 +8,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-// To HBase two names that differ in letter case are one server's. It writes the host into data as
-// it was set up, and in lower case into the names of znodes.
+// HBase ignores the letter case of server names. It writes the host into data as it was configured, and in lower case
+// into the names of znodes.
 func TestLetterCase(t *testing.T) {
 	name, err := payload.ParseServerName("RS1.Example,16020,7")
 	if err != nil || name.String() != "rs1.example,16020,7" {

@@ -17,12 +17,12 @@ type SplitLogTask struct {
 	State payload.SplitState `json:"state"`
 	// Server is the owner, or the master that made the task.
 	Server payload.ServerName `json:"server"`
-	// Mode is 1.x's.
+	// Mode is set only by HBase 1.x.
 	Mode    RecoveryMode  `json:"mode,omitempty"`
 	Unknown payload.Bytes `json:"unknown,omitempty"`
 }
 
-// DecodeSplitLogTask reads a body.
+// DecodeSplitLogTask decodes the body of such a znode.
 func DecodeSplitLogTask(body []byte) (SplitLogTask, payload.Form, error) {
 	return decodePBUF(body, func(p *pb.SplitLogTask) SplitLogTask {
 		return SplitLogTask{payload.SplitState(p.GetState()), serverName(p.ServerName), RecoveryMode(p.GetMode()),
@@ -38,7 +38,7 @@ func (t SplitLogTask) Summary() string {
 	return fmt.Sprintf("%s by %s", t.State, codec.Clean(t.Server.String()))
 }
 
-// RecoveryMode is 1.x's SplitLogTask.RecoveryMode; unlisted numbers stay.
+// RecoveryMode is 1.x's SplitLogTask.RecoveryMode. Unknown values are kept as numbers.
 type RecoveryMode int32
 
 // The modes.
@@ -52,12 +52,11 @@ var recoveryModeNames = []string{"UNKNOWN", "LOG_SPLITTING", "LOG_REPLAY"}
 
 func (m RecoveryMode) String() string { return codec.EnumName(recoveryModeNames, int32(m)) }
 
-// MarshalText gives the name.
+// MarshalText returns the name.
 func (m RecoveryMode) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
-// SplitTaskWAL gives the path of the WAL that a splitWAL/* znode is named
-// after; it is false for a RESCAN znode, which only wakes the workers, and for
-// a name that is not URL-escaped.
+// SplitTaskWAL returns the path of the WAL that a splitWAL/* znode is named after. ok is false for a RESCAN znode,
+// which only wakes the workers, and for a name that is not validly URL-escaped.
 func SplitTaskWAL(name string) (wal string, ok bool) {
 	if strings.HasPrefix(name, "RESCAN") {
 		return "", false
