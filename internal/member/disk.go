@@ -20,7 +20,8 @@ import (
 
 const (
 	flushInterval = time.Second
-	// A disk is slow if most of the last flushSamples flushes were patience.Slow, and until they take half of that.
+	// A disk is slow if most of the last flushSamples flushes took timeouts.Slow or longer. It stays slow until most
+	// take less than half of that.
 	flushSamples = 5
 )
 
@@ -43,17 +44,17 @@ func newFsyncMeter(dir string) *fsyncMeter { return &fsyncMeter{dir: dir} }
 func (f *fsyncMeter) State() DiskState { return f.state(time.Now()) }
 
 // fsyncMeter writes and flushes a probe file in a directory, and times the flushes. etcd's histogram would not show a
-// flush that never returns.
+// flush that never returns. It is safe for concurrent use.
 type fsyncMeter struct {
 	dir    string
 	delays timeouts.Delays
 
-	mu     sync.Mutex
-	took   []time.Duration // the last flushSamples flushes
-	began  time.Time       // start of the current flush, or zero
-	failed error
-	usual  time.Duration // the median of took
-	slow   bool
+	mu      sync.Mutex      // guards the fields below, which only Run writes
+	samples []time.Duration // the last flushSamples flushes
+	began   time.Time       // start of the current flush, or zero
+	lastErr error           // the error of the last flush, or nil
+	median  time.Duration   // the median of samples
+	slow    bool
 }
 
 // Run measures until ctx ends.
@@ -87,24 +88,24 @@ func (f *fsyncMeter) begin(now time.Time) {
 func (f *fsyncMeter) end(now time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.took = append(f.took[max(len(f.took)-flushSamples+1, 0):], now.Sub(f.began))
+	f.samples = append(f.samples[max(len(f.samples)-flushSamples+1, 0):], now.Sub(f.began))
 	f.delays.Observe(now.Sub(f.began))
-	f.began, f.failed = time.Time{}, err
-	f.usual = slices.Sorted(slices.Values(f.took))[len(f.took)/2]
-	f.slow = len(f.took) == flushSamples && f.usual >= timeouts.Slow || f.slow && f.usual >= timeouts.Slow/2
+	f.began, f.lastErr = time.Time{}, err
+	f.median = slices.Sorted(slices.Values(f.samples))[len(f.samples)/2]
+	f.slow = len(f.samples) == flushSamples && f.median >= timeouts.Slow || f.slow && f.median >= timeouts.Slow/2
 }
 
 func (f *fsyncMeter) state(now time.Time) DiskState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	d := DiskState{Dir: f.dir, Flush: f.usual}
+	d := DiskState{Dir: f.dir, Flush: f.median}
 	switch pending := f.pending(now); {
 	case pending >= timeouts.HungFlush:
 		d.Flush = pending
 		d.Problem = fmt.Errorf("the disk of %s hangs: a flush has been waiting for %v", f.dir,
 			pending.Round(time.Second))
-	case f.failed != nil:
-		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.failed)
+	case f.lastErr != nil:
+		d.Problem = fmt.Errorf("the disk of %s cannot be written: %w", f.dir, f.lastErr)
 	case f.slow:
 		d.Problem = fmt.Errorf("the disk of %s is slow: a flush takes %v", f.dir, d.Flush.Round(time.Millisecond))
 	}
@@ -117,13 +118,13 @@ func (f *fsyncMeter) Slowest() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	pending := f.pending(time.Now())
-	if f.failed != nil || len(f.took) == 0 && pending < timeouts.HungFlush { // even the first may hang
+	if f.lastErr != nil || len(f.samples) == 0 && pending < timeouts.HungFlush { // even the first may hang
 		return 0
 	}
-	return slices.Max(append(slices.Clip(f.took), pending))
+	return slices.Max(append(slices.Clip(f.samples), pending))
 }
 
-// pending returns for how long the current flush has been waiting, or 0.
+// pending returns how long the current flush has been waiting, or 0.
 func (f *fsyncMeter) pending(now time.Time) time.Duration {
 	if f.began.IsZero() {
 		return 0
@@ -135,13 +136,13 @@ func (f *fsyncMeter) pending(now time.Time) time.Duration {
 func (f *fsyncMeter) Latest() (took time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.took) > 0 {
-		took = f.took[len(f.took)-1]
+	if len(f.samples) > 0 {
+		took = f.samples[len(f.samples)-1]
 	}
 	return max(took, f.pending(time.Now()))
 }
 
-// Delays returns for how long the disk has been slow lately. A flush that is still waiting counts in full.
+// Delays returns how long the disk has been slow lately. A flush that is still waiting counts in full.
 func (f *fsyncMeter) Delays() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -150,20 +151,21 @@ func (f *fsyncMeter) Delays() time.Duration {
 
 // Watch logs when a disk problem begins and ends, until ctx ends.
 func (f *fsyncMeter) Watch(ctx context.Context, log zerolog.Logger) {
-	var known bool
+	var reported bool
 	for timeouts.Sleep(ctx, flushInterval) == nil {
 		problem := f.State().Problem
 		switch {
-		case problem != nil && !known:
+		case problem != nil && !reported:
 			log.Warn().Err(problem).Msg("writes are waiting for a disk: check it, and what else uses it")
-		case problem == nil && known:
+		case problem == nil && reported:
 			log.Info().Str("dir", f.dir).Msg("the disk is fast again")
 		}
-		known = problem != nil
+		reported = problem != nil
 	}
 }
 
-// Flush returns the longest recent flush of the disks that this server's writes need, or 0 if it is cut off.
+// Flush returns the longest recent flush among the disks that this server's writes need, or 0 if the server is cut off
+// from its quorum.
 func (s *Server) Flush() time.Duration {
 	polled := s.Poller.Flush()
 	if s.member != nil && polled == 0 {
@@ -180,23 +182,24 @@ func (s *Server) ownFlush() (longest time.Duration) {
 	return longest
 }
 
-// unopposed is for embedded.Server.Leases. It asks nobody while the disk is fast, because etcd then needs no help.
-func (s *Server) unopposed(ctx context.Context) bool {
-	return s.ownFlush() >= timeouts.Slow && (s.member == nil || s.member.unopposed(ctx))
+// confirmsLeader is the callback for embedded.Server.Leases. While the disk is fast, it returns false without probing
+// anybody, because etcd's own check is then quick enough.
+func (s *Server) confirmsLeader(ctx context.Context) bool {
+	return s.ownFlush() >= timeouts.Slow && (s.member == nil || s.member.confirmsLeader(ctx))
 }
 
-// unopposed greets the other members, and reports whether a majority still names this one as its leader. Unlike a
+// confirmsLeader probes the other members, and reports whether a majority still names this one as its leader. Unlike a
 // linearizable read, that needs no disk.
-func (m *member) unopposed(ctx context.Context) bool {
+func (m *member) confirmsLeader(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
-	var greeting sync.WaitGroup
-	defer greeting.Wait()
+	var probing sync.WaitGroup
+	defer probing.Wait()
 	defer cancel()
 	self := m.Greeting()
 	urls := m.othersOf(self)
 	replies := make(chan bootstrap.Reply, len(urls))
 	for _, url := range urls {
-		greeting.Go(func() { replies <- m.peers.Greet(ctx, url) })
+		probing.Go(func() { replies <- m.peers.Greet(ctx, url) })
 	}
 	var others []bootstrap.Reply
 	for !self.Unopposed(others) {
@@ -209,9 +212,10 @@ func (m *member) unopposed(ctx context.Context) bool {
 }
 
 // AwaitRoom waits until the disk has room for etcd to start with its data. etcd would crash on a full disk, and the
-// process would be restarted again and again. Without Config.Waiting, nobody would learn why it waits, so it fails.
+// process would be restarted again and again. Without Config.Waiting, there is no way to report the wait, so AwaitRoom
+// fails at once.
 func AwaitRoom(ctx context.Context, c Config) error {
-	w := waiting{log: c.Log, tell: c.Waiting}
+	w := waitReporter{log: c.Log, notify: c.Waiting}
 	for {
 		full := c.Dir.CheckRoom()
 		switch {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestFlushMeter(t *testing.T) {
+func TestFsyncMeterReportsSlowAndHungDisks(t *testing.T) {
 	const fast, fair, slow = time.Millisecond, 200 * time.Millisecond, 600 * time.Millisecond
 	for _, test := range []struct {
 		flushes []time.Duration
@@ -43,11 +43,11 @@ func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
 		other *fsyncMeter
 		want  bool
 	}{
-		"is fast":              {&fsyncMeter{took: []time.Duration{fast, fast}}, true},
-		"is a little faster":   {&fsyncMeter{took: []time.Duration{slow / 2}}, false},
-		"has just slowed down": {&fsyncMeter{took: []time.Duration{fast, fast, fast, fast, slow}}, false},
-		"hangs":                {&fsyncMeter{took: []time.Duration{fast}, began: time.Now().Add(-slow)}, false},
-		"fails":                {&fsyncMeter{took: []time.Duration{fast}, failed: syscall.ENOSPC}, false},
+		"is fast":              {&fsyncMeter{samples: []time.Duration{fast, fast}}, true},
+		"is a little faster":   {&fsyncMeter{samples: []time.Duration{slow / 2}}, false},
+		"has just slowed down": {&fsyncMeter{samples: []time.Duration{fast, fast, fast, fast, slow}}, false},
+		"hangs":                {&fsyncMeter{samples: []time.Duration{fast}, began: time.Now().Add(-slow)}, false},
+		"fails":                {&fsyncMeter{samples: []time.Duration{fast}, lastErr: syscall.ENOSPC}, false},
 		"is unknown":           {&fsyncMeter{}, false},
 	} {
 		if got := (DiskState{Flush: slow}).SlowerThan(c.other.Slowest()); got != c.want {
@@ -57,7 +57,7 @@ func TestOnlyAClearlyFasterDiskTakesOver(t *testing.T) {
 }
 
 // A disk that hangs in a member's first flush must not pass for a locked database.
-func TestFirstFlush(t *testing.T) {
+func TestHangInTheFirstFlushIsReported(t *testing.T) {
 	for pending, known := range map[time.Duration]bool{-time.Hour: false, time.Minute: true} {
 		if got := (&fsyncMeter{began: time.Now().Add(-pending)}).Slowest(); (got >= time.Minute) != known || got < 0 {
 			t.Errorf("Slowest() = %v after %v; want it to be known: %v", got, pending, known)

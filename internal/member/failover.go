@@ -33,26 +33,29 @@ import (
 const (
 	// WitnessPath is the endpoint at which a follower asks another one whether the leader's port refuses it, too.
 	WitnessPath = "/hquorum/witness"
-	// witnessTimeout bounds that request. Without an answer, raft's own election timeout applies.
-	witnessTimeout = 300 * time.Millisecond
+	// confirmTimeout bounds that request. Without a response, raft's own election timeout applies.
+	confirmTimeout = 300 * time.Millisecond
 	// electionDelay separates the elections that two survivors start. The first one may lose if its log is shorter.
 	electionDelay = 40 * time.Millisecond
 	// redialInterval is the minimum time between two connections to a leader that seems to be alive.
 	redialInterval = 100 * time.Millisecond
-	// failoverMemory is how long the duration of a failover is reported.
-	failoverMemory = 10 * time.Second
+	// failoverReportTTL is how long the duration of a failover is reported.
+	failoverReportTTL = 10 * time.Second
 )
 
 // failover starts an election as soon as the leader's process has died.
 type failover struct {
 	server *embedded.Server
 	peers  *transport.Client
-	// crashed is told when the leader's port refuses connections, and reports whether that is news.
+	// crashed is called when the leader's port refuses connections. It reports whether the leader had counted as
+	// present until then.
 	crashed func(leader bootstrap.Member) bool
 	log     zerolog.Logger
 
-	mu            sync.Mutex
-	died, elected time.Time // when a leader was last found dead, and when its successor was elected
+	mu sync.Mutex // guards diedAt and electedAt
+	// diedAt is when a leader was last found dead, and electedAt is when its successor was elected. While electedAt is
+	// before diedAt, there is no successor yet. Any later change of leader clears diedAt.
+	diedAt, electedAt time.Time
 }
 
 // newFailover returns the failover of a member. crashed must not wait for a disk.
@@ -66,32 +69,32 @@ func newFailover(s *embedded.Server, peers *transport.Client, crashed func(boots
 func (s *failover) LastFailover() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(s.died) > failoverMemory {
+	if time.Since(s.diedAt) > failoverReportTTL {
 		return 0
 	}
-	return max(s.elected.Sub(s.died), 0)
+	return max(s.electedAt.Sub(s.diedAt), 0)
 }
 
 func (s *failover) noteCrash(leader *bootstrap.Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.crashed(*leader) {
-		s.died = time.Now()
+		s.diedAt = time.Now()
 	}
 }
 
 func (s *failover) noteLeader() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.elected.Before(s.died) {
-		s.elected = time.Now()
+	if s.electedAt.Before(s.diedAt) {
+		s.electedAt = time.Now()
 	} else {
-		s.died = time.Time{}
+		s.diedAt = time.Time{}
 	}
 }
 
-// testimony is the result of a follower's attempt to connect to the leader's peer port.
-type testimony struct {
+// crashVote is the result of a follower's attempt to connect to the leader's peer port.
+type crashVote struct {
 	ID        types.ID `json:"id"`
 	Refused   bool     `json:"refused"`
 	Committed uint64   `json:"committed"` // the follower's commit index
@@ -122,7 +125,8 @@ func (s *failover) follow(ctx context.Context, leader *bootstrap.Member) {
 	for {
 		began := time.Now()
 		// A connection can land in the backlog of a dying process, so dial again after it ends.
-		if slices.ContainsFunc([]bool{true, true, false}, func(hold bool) bool { return portRefuses(ctx, leader, hold) }) {
+		refuses := func(hold bool) bool { return portRefuses(ctx, leader, hold) }
+		if slices.ContainsFunc([]bool{true, true, false}, refuses) {
 			s.noteCrash(leader)
 			s.campaign(ctx, leader)
 		}
@@ -132,10 +136,10 @@ func (s *failover) follow(ctx context.Context, leader *bootstrap.Member) {
 	}
 }
 
-// portRefuses reports whether a member's peer port refuses a connection. If hold is true and the port accepts, refuses
-// blocks until the connection ends.
+// portRefuses reports whether a member's peer port refuses a connection. If hold is true and the port accepts the
+// connection, portRefuses blocks until the connection ends.
 func portRefuses(ctx context.Context, m *bootstrap.Member, hold bool) bool {
-	dialing, cancel := dialer.WithTimeout(ctx, witnessTimeout)
+	dialing, cancel := dialer.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	c, err := new(net.Dialer).DialContext(dialing, "tcp", bootstrap.Address(m.URLs[0]))
 	if err != nil {
@@ -149,15 +153,15 @@ func portRefuses(ctx context.Context, m *bootstrap.Member, hold bool) bool {
 	return false
 }
 
-// campaign starts an election if the leader's port refuses a majority of the voters. A member that a firewall has cut
-// off must not start one on its own: this election skips raft's pre-vote, and would depose a healthy leader.
+// campaign starts an election if a majority of the voters find the leader's port closed. A member that a firewall has
+// cut off must not start one on its own: this election skips raft's pre-vote, and would depose a healthy leader.
 func (s *failover) campaign(ctx context.Context, leader *bootstrap.Member) {
 	own := s.server.ID()
-	agreed := s.consult(ctx, leader)
-	slices.SortFunc(agreed, func(a, b testimony) int {
+	agreed := s.collectVotes(ctx, leader)
+	slices.SortFunc(agreed, func(a, b crashVote) int {
 		return cmp.Or(cmp.Compare(b.Committed, a.Committed), cmp.Compare(a.ID, b.ID))
 	})
-	rank := slices.IndexFunc(agreed, func(t testimony) bool { return t.ID.String() == own })
+	rank := slices.IndexFunc(agreed, func(t crashVote) bool { return t.ID.String() == own })
 	if rank < 0 || timeouts.Sleep(ctx, time.Duration(rank)*electionDelay) != nil {
 		return
 	}
@@ -174,19 +178,19 @@ func (s *failover) campaign(ctx context.Context, leader *bootstrap.Member) {
 	<-ctx.Done()                 // once is enough for one leader
 }
 
-// consult asks the voters whether the leader's port refuses them. It returns their testimonies as soon as a majority
-// confirms, and otherwise nil.
-func (s *failover) consult(ctx context.Context, leader *bootstrap.Member) []testimony {
-	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
+// collectVotes asks the voters whether the leader's port refuses their connections. It returns the confirming votes as
+// soon as they are a majority, and otherwise nil.
+func (s *failover) collectVotes(ctx context.Context, leader *bootstrap.Member) []crashVote {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 	voters := slices.DeleteFunc(s.server.Members(), func(m bootstrap.Member) bool { return m.Learner })
-	answers := make(chan testimony, len(voters))
+	answers := make(chan crashVote, len(voters))
 	for _, m := range voters {
-		asking.Go(func() { answers <- s.ask(ctx, m, leader.ID) })
+		asking.Go(func() { answers <- s.askVote(ctx, m, leader.ID) })
 	}
-	var agreed []testimony
+	var agreed []crashVote
 	for range voters {
 		if t := <-answers; t.Refused {
 			agreed = append(agreed, t)
@@ -198,39 +202,40 @@ func (s *failover) consult(ctx context.Context, leader *bootstrap.Member) []test
 	return nil
 }
 
-func (s *failover) ask(ctx context.Context, witness bootstrap.Member, leader string) (t testimony) {
-	switch witness.ID {
+func (s *failover) askVote(ctx context.Context, voter bootstrap.Member, leader string) (t crashVote) {
+	switch voter.ID {
 	case leader:
 	case s.server.ID():
-		t = testify(s.server)
+		t = ownVote(s.server)
 		t.Refused = true
 	default:
-		url := witness.URLs[0] + WitnessPath + "?leader=" + leader
-		if _, err := s.peers.Call(ctx, http.MethodGet, url, nil, &t); err != nil || t.ID.String() != witness.ID {
-			return testimony{}
+		url := voter.URLs[0] + WitnessPath + "?leader=" + leader
+		if _, err := s.peers.Call(ctx, http.MethodGet, url, nil, &t); err != nil || t.ID.String() != voter.ID {
+			return crashVote{}
 		}
 	}
 	return t
 }
 
-// serveWitness dials the port of the leader that another follower suspects. A member that already follows a different
-// leader does not confirm the suspicion.
-func serveWitness(w http.ResponseWriter, r *http.Request, e *embedded.Server) {
-	t, id := testify(e), r.FormValue("leader")
+// serveCrashVote dials the port of a leader that another follower believes to have crashed. A member that already
+// follows a different leader never confirms the crash.
+func serveCrashVote(w http.ResponseWriter, r *http.Request, e *embedded.Server) {
+	t, id := ownVote(e), r.FormValue("leader")
 	if leader := e.Member(id); leader != nil && (e.Leader() == id || e.Leader() == "") {
 		t.Refused = portRefuses(r.Context(), leader, false)
 	}
 	_ = json.NewEncoder(w).Encode(t) // the caller may have gone
 }
 
-func testify(e *embedded.Server) testimony {
+func ownVote(e *embedded.Server) crashVote {
 	id, _ := types.IDFromString(e.ID()) // it is valid
-	return testimony{ID: id, Committed: e.Committed()}
+	return crashVote{ID: id, Committed: e.Committed()}
 }
 
-// hurryElection makes a member without a leader ask for votes sooner than raft's election timeout would. Call it on evidence
-// that an election can succeed now. Each attempt ends the one before, which may only be slow, so hurryElection makes just
-// three, and then leaves raft time for an undisturbed one. It returns after that, or as soon as there is a leader.
+// hurryElection makes a member without a leader ask for votes sooner than raft's election timeout would. Call it on
+// evidence that an election can succeed now. Each attempt ends the one before, which may only be slow, so hurryElection
+// makes just three, and then leaves raft time for an undisturbed one. It returns after that, or as soon as there is a
+// leader.
 func hurryElection(ctx context.Context, s *embedded.Server) {
 	elected := s.LeaderChanged()
 	leaderless := func(d time.Duration) bool {

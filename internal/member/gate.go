@@ -12,31 +12,33 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/embedded"
 )
 
-// A gate remembers a caller's greeting for verdictLife, and that it did not answer for silenceLife.
-const verdictLife, silenceLife = 50 * time.Millisecond, 10 * time.Second
+// A raftGate caches a caller's handshake for handshakeTTL, and a caller's failure to respond for noResponseTTL.
+const handshakeTTL, noResponseTTL = 50 * time.Millisecond, 10 * time.Second
 
-// gate keeps raft away from members whose data contradicts this one's. It asks each caller for its past. A caller that
-// cannot be called back passes, because raft works with connections in one direction.
-type gate struct {
+// raftGate rejects raft requests from members whose data has diverged from this member's. It probes each caller for its
+// generations. A caller that cannot be called back is let through, because raft also works with connections in only one
+// direction.
+type raftGate struct {
 	http.Handler
 	member   *member
 	etcd     *embedded.Server
-	hurrying atomic.Bool
+	hurrying atomic.Bool // true while hurry runs
 
-	mu    sync.Mutex
-	heard map[string]heard // by peer URL
+	mu     sync.Mutex             // guards the map, and is never held during a probe
+	probes map[string]cachedProbe // by peer URL; each insertion also drops the expired entries
 }
 
-type heard struct {
-	greeting *bootstrap.Handshake
-	until    time.Time
+// cachedProbe is the result of probing a caller. Its handshake is nil if the probe failed.
+type cachedProbe struct {
+	handshake *bootstrap.Handshake
+	expires   time.Time
 }
 
 // ServeHTTP implements http.Handler.
-func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (g *raftGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if url, quorum := embedded.Caller(r); url != "" && quorum == g.etcd.Quorum() && embedded.CarriesRaft(r) {
 		self := g.member.Greeting()
-		if caller := g.greet(r.Context(), url); caller != nil && !bootstrap.MayTalk(self, caller) {
+		if caller := g.probe(r.Context(), url); caller != nil && !bootstrap.MayTalk(self, caller) {
 			http.Error(w, "the data of these members does not belong together yet", http.StatusServiceUnavailable)
 			return
 		}
@@ -47,8 +49,8 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.Handler.ServeHTTP(w, r)
 }
 
-// hurry hurries the election, unless it is doing so already. It ends with etcd, at the latest.
-func (g *gate) hurry() {
+// hurry calls hurryElection, unless a call is already running. It returns when etcd stops, at the latest.
+func (g *raftGate) hurry() {
 	first := g.hurrying.CompareAndSwap(false, true)
 	if first {
 		defer g.hurrying.Store(false)
@@ -56,20 +58,20 @@ func (g *gate) hurry() {
 	}
 }
 
-func (g *gate) greet(ctx context.Context, url string) *bootstrap.Handshake {
+func (g *raftGate) probe(ctx context.Context, url string) *bootstrap.Handshake {
 	g.mu.Lock()
-	known := g.heard[url]
+	cached := g.probes[url]
 	g.mu.Unlock()
-	if time.Now().Before(known.until) {
-		return known.greeting
+	if time.Now().Before(cached.expires) {
+		return cached.handshake
 	}
 	reply := g.member.peers.Greet(context.WithoutCancel(ctx), url)
-	if known = (heard{reply.Handshake, time.Now().Add(verdictLife)}); reply.Handshake == nil && !reply.Absent {
-		known.until = time.Now().Add(silenceLife)
+	if cached = (cachedProbe{reply.Handshake, time.Now().Add(handshakeTTL)}); reply.Handshake == nil && !reply.Absent {
+		cached.expires = time.Now().Add(noResponseTTL)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	maps.DeleteFunc(g.heard, func(_ string, h heard) bool { return time.Now().After(h.until) })
-	g.heard[url] = known
-	return known.greeting
+	maps.DeleteFunc(g.probes, func(_ string, h cachedProbe) bool { return time.Now().After(h.expires) })
+	g.probes[url] = cached
+	return cached.handshake
 }

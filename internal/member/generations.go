@@ -23,26 +23,40 @@ import (
 // whose data has diverged from the others': see bootstrap.Past.
 
 const (
-	// interval is how old a generationTracker's Past may be. While etcd replays its WAL, it looks every replayInterval.
-	interval, replayInterval = 100 * time.Millisecond, 5 * time.Millisecond
-	// resendInterval is the time between two proposals of a generation. Raft may drop one without a word.
+	// refreshInterval is how old a generationTracker's Past may be. While etcd replays its WAL, the tracker checks its
+	// progress every replayInterval.
+	refreshInterval, replayInterval = 100 * time.Millisecond, 5 * time.Millisecond
+	// resendInterval is the time between two proposals of a generation. Raft may drop a proposal silently.
 	resendInterval = time.Second
 )
 
-// generationTracker follows the past of a running etcd.
+// generationTracker keeps the bootstrap.Past of a running etcd in memory. It is safe for concurrent use. Its Past
+// method never waits for the disk, and always returns a state that the member's data has really been in.
 type generationTracker struct {
-	server   *embedded.Server
-	data     datadir.Summary
-	past     atomic.Pointer[bootstrap.Past]
+	server *embedded.Server
+	// data describes the files from which etcd has started. It never changes.
+	data datadir.Summary
+
+	// After the start, only the follow goroutine writes past, replayed and readStartedAt.
+
+	// past is data.Past until etcd has replayed its WAL, and is then read from etcd. It is nil only if the stored
+	// generations are damaged.
+	past atomic.Pointer[bootstrap.Past]
+	// replayed becomes true after past was first read from etcd, and stays true.
 	replayed atomic.Bool
-	asked    atomic.Pointer[time.Time] // when the current look at the database began; nil between two
-	owed     atomic.Bool               // a full database has refused the last generation
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
+	// readStartedAt is when the current read of the database began. It is nil between two reads.
+	readStartedAt atomic.Pointer[time.Time]
+
+	// mustRetry is true while a generation has yet to be stored, because the database was full. Begin writes it, and
+	// Lead retries while it is true.
+	mustRetry atomic.Bool
+
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 }
 
-// trackGenerations follows s until Stop is called. data describes the files from which s has started, and is nil if there were
-// none.
+// trackGenerations follows s until Stop is called. data describes the files from which s has started, and is nil if
+// there were none.
 func trackGenerations(s *embedded.Server, data *datadir.Summary) *generationTracker {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &generationTracker{server: s, data: datadir.Summary{Past: &bootstrap.Past{}}, cancel: cancel}
@@ -67,15 +81,17 @@ func (t *generationTracker) Past() (past *bootstrap.Past, replays bool) {
 	return t.past.Load(), replays
 }
 
-// Locked returns for how long the database has kept the generationTracker waiting. The Past is at least that old.
+// Locked returns how long the tracker's current read of the database has been waiting, or 0. The Past is at least that
+// old.
 func (t *generationTracker) Locked() time.Duration {
-	if asked := t.asked.Load(); asked != nil {
+	if asked := t.readStartedAt.Load(); asked != nil {
 		return time.Since(*asked)
 	}
 	return 0
 }
 
-// follow leaves the Past from the files alone while etcd replays its WAL. It would seem to go back meanwhile.
+// follow refreshes the Past until ctx ends. While etcd replays its WAL, it keeps the Past from the files, because
+// etcd's would seem to go back in time.
 func (t *generationTracker) follow(ctx context.Context) {
 	for t.server.Applied() < t.data.Committed {
 		if err := timeouts.Sleep(ctx, replayInterval); err != nil {
@@ -83,15 +99,16 @@ func (t *generationTracker) follow(ctx context.Context) {
 		}
 	}
 	var seen int64
-	for wait := time.Duration(0); timeouts.Sleep(ctx, wait) == nil; wait = interval {
-		t.asked.Store(new(time.Now()))
-		seen = t.look(ctx, seen)
-		t.asked.Store(nil)
+	for wait := time.Duration(0); timeouts.Sleep(ctx, wait) == nil; wait = refreshInterval {
+		t.readStartedAt.Store(new(time.Now()))
+		seen = t.refresh(ctx, seen)
+		t.readStartedAt.Store(nil)
 	}
 }
 
-// look reads the past again, unless the revision is still seen. It returns the revision that the past now covers.
-func (t *generationTracker) look(ctx context.Context, seen int64) int64 {
+// refresh reads the past again, unless the revision still equals seen. It returns the revision that the past now
+// covers.
+func (t *generationTracker) refresh(ctx context.Context, seen int64) int64 {
 	revision := t.server.Revision()
 	if revision != seen {
 		past, _, err := t.read(ctx)
@@ -117,15 +134,15 @@ func (t *generationTracker) read(ctx context.Context) (_ *bootstrap.Past, writte
 	return bootstrap.DecodePast(value, written, got.Header.Revision), written, nil
 }
 
-// Begin begins a generation, and retries until ctx ends or etcd stops. If the database is full, Lead catches up
-// on that when there is room.
+// Begin stores a new generation, and retries until ctx ends or etcd stops. If the database is full, Begin returns nil,
+// and Lead stores the generation when there is room.
 func (t *generationTracker) Begin(ctx context.Context) error {
 	g := bootstrap.Generation{ID: rand.Text()[:13], Time: time.Now().UTC().Truncate(time.Second), Idle: t.data.Written}
 	write := func(ctx context.Context) (bool, error) { return t.write(ctx, g) }
 	for {
 		done, err := timeouts.Hedge(ctx, resendInterval, func(error) bool { return true }, write)
 		if done || errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
-			t.owed.Store(!done)
+			t.mustRetry.Store(!done)
 			return nil
 		}
 		select {
@@ -133,7 +150,7 @@ func (t *generationTracker) Begin(ctx context.Context) error {
 			return embedded.ErrStopped
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(interval / 10):
+		case <-time.After(refreshInterval / 10):
 		}
 	}
 }
@@ -158,11 +175,12 @@ func (t *generationTracker) write(ctx context.Context, g bootstrap.Generation) (
 	return answer.GetSucceeded(), err
 }
 
-// Lead begins a generation whenever this member becomes the leader or owes one, until ctx ends.
+// Lead begins a generation whenever this member becomes the leader, and retries one that a full database has refused,
+// until ctx ends.
 func (t *generationTracker) Lead(ctx context.Context) {
 	for {
 		var again <-chan time.Time
-		if t.owed.Load() {
+		if t.mustRetry.Load() {
 			again = time.After(resendInterval)
 		}
 		select {
@@ -171,7 +189,7 @@ func (t *generationTracker) Lead(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if t.server.Leads() || t.owed.Load() {
+		if t.server.Leads() || t.mustRetry.Load() {
 			_ = t.Begin(ctx) // it fails only when the member is stopping
 		}
 	}

@@ -18,9 +18,9 @@ import (
 const (
 	// stopTimeout is how long a stopping leader tries to hand leadership over. The others may be stopping, too.
 	stopTimeout = time.Second
-	// lookInterval is the time between two looks of a leader at its own database and disk.
-	lookInterval = 500 * time.Millisecond
-	// lagInterval is the time between two greetings of a member that has yet to apply the latest writes.
+	// selfCheckInterval is how often a leader checks its own database and disk.
+	selfCheckInterval = 500 * time.Millisecond
+	// lagInterval is the time between two probes of a member that has yet to apply the latest writes.
 	lagInterval = 25 * time.Millisecond
 )
 
@@ -32,17 +32,18 @@ func (m *member) Resign() {
 	}
 }
 
-// resignWhenUnfit hands leadership over until ctx ends: after Resign, while the database is locked, and while the disk
-// has a problem. Raft notices none of these, but all writes and all renewals of leases wait for the leader.
+// resignWhenUnfit runs until ctx ends. It hands leadership over after a call of Resign, while the database is locked,
+// and while the disk has a problem. Raft notices none of these, but all writes and all lease renewals wait for the
+// leader.
 func (s *Server) resignWhenUnfit(ctx context.Context) {
 	for m := s.member; ctx.Err() == nil; {
 		select {
 		case <-m.resigning:
-			s.handOver(ctx, s.works)
-		case <-time.After(lookInterval):
+			s.handOver(ctx, s.checkCanLead)
+		case <-time.After(selfCheckInterval):
 			switch disk := m.disk.State(); {
 			case !s.Etcd.Leads():
-			case m.Greeting().Condition().Has(membership.DatabaseLocked) && s.handOver(ctx, s.works):
+			case m.Greeting().Condition().Has(membership.DatabaseLocked) && s.handOver(ctx, s.checkCanLead):
 				m.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
 			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
 				m.Log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
@@ -52,7 +53,7 @@ func (s *Server) resignWhenUnfit(ctx context.Context) {
 	}
 }
 
-// fasterThan returns the check for a member that works, and whose disk is clearly faster than own.
+// fasterThan returns a check that passes for a member that could lead now, and whose disk is clearly faster than own.
 func (s *Server) fasterThan(own DiskState) embedded.Check {
 	return func(ctx context.Context, other bootstrap.Member) error {
 		g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
@@ -62,14 +63,14 @@ func (s *Server) fasterThan(own DiskState) embedded.Check {
 		if !own.SlowerThan(g.Flush) {
 			return errors.New("its disk is not clearly faster")
 		}
-		return s.works(ctx, other)
+		return s.checkCanLead(ctx, other)
 	}
 }
 
-// handOver hands leadership to a member that suits, and reports whether it has done so.
-func (s *Server) handOver(ctx context.Context, suits embedded.Check) bool {
+// handOver transfers leadership to a member that passes the check, and reports whether it has done so.
+func (s *Server) handOver(ctx context.Context, check embedded.Check) bool {
 	return s.Etcd.Leads() && s.maintenance.HandOver(ctx, func(ctx context.Context, other bootstrap.Member) error {
-		if err := suits(ctx, other); err != nil {
+		if err := check(ctx, other); err != nil {
 			return err
 		}
 		// While raft waits for the disk, this member cannot know whether it still leads. Its request would be
@@ -78,7 +79,7 @@ func (s *Server) handOver(ctx context.Context, suits embedded.Check) bool {
 	})
 }
 
-// handOverAtStop spares the others an election, if one of them works.
+// handOverAtStop spares the others an election, if one of them could lead now.
 func (s *Server) handOverAtStop() {
 	select {
 	case <-s.Etcd.Stopped():
@@ -89,11 +90,11 @@ func (s *Server) handOverAtStop() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	s.maintenance.HandOver(ctx, s.works)
+	s.maintenance.HandOver(ctx, s.checkCanLead)
 }
 
-// present returns an error unless another member answers, and does not hang.
-func (s *Server) present(ctx context.Context, other bootstrap.Member) error {
+// checkPresent returns an error if another member does not respond, or hangs.
+func (s *Server) checkPresent(ctx context.Context, other bootstrap.Member) error {
 	g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
 	if err == nil && g.Hangs() {
 		return errors.New("it hangs")
@@ -101,9 +102,10 @@ func (s *Server) present(ctx context.Context, other bootstrap.Member) error {
 	return err
 }
 
-// works returns an error unless another member could lead now. It must catch up with this one, and read its database.
-// That also reveals a hang that has only just begun, and one in a release whose greeting does not tell.
-func (s *Server) works(ctx context.Context, other bootstrap.Member) error {
+// checkCanLead returns an error unless another member could lead now. That member must catch up with this one, and read
+// its database. The read also reveals a hang that has only just begun, or that the handshake of an older release does
+// not report.
+func (s *Server) checkCanLead(ctx context.Context, other bootstrap.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, transport.CallTimeout)
 	defer cancel()
 	for self := s.member.Greeting(); ; {

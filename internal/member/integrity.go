@@ -37,16 +37,16 @@ import (
 // members. A damaged member stops, so that it cannot pass its data on. A standalone server keeps running, and reports
 // what to do. A checksum that is wrong on all members is the writer's fault: the members delete it, and keep running.
 
-// verdictInterval is the time between two attempts to get the other members' verdict at a start.
+// verdictInterval is how often a starting member with wrong checksums asks the others for their findings.
 const verdictInterval = 500 * time.Millisecond
 
-// integrityChecker checks the data of an embedded etcd.
+// integrityChecker checks the data of an embedded etcd. It is safe for concurrent use.
 type integrityChecker struct {
 	Dir   datadir.Dir
-	Peers *transport.Client // nil for a server that is alone
+	Peers *transport.Client // nil for a standalone server; set before etcd starts
 
-	fatal     fault.Latest
-	wasIntact atomic.Bool // the checksums have been right at some time since the start
+	fatal     fault.Latest // the damage that has stopped this member; never cleared
+	wasIntact atomic.Bool  // the checksums have been right at some time since the start; never cleared
 	sending   sendCheck
 }
 
@@ -57,20 +57,20 @@ func (c *integrityChecker) Fatal() error { return c.fatal.Get() }
 func (c *integrityChecker) Verify(ctx context.Context, s *embedded.Server) error {
 	err := c.checkSums(ctx, s)
 	if err == nil {
-		err = c.conclude(s, files.CompareWithDisk(ctx, files.DatabaseFile(c.Dir.Etcd())))
+		err = c.handleDamage(s, files.CompareWithDisk(ctx, files.DatabaseFile(c.Dir.Etcd())))
 	}
 	if err == nil {
-		err = c.conclude(s, c.compareMembers(ctx, s))
+		err = c.handleDamage(s, c.compareMembers(ctx, s))
 	}
 	return err
 }
 
 // Compare returns an error if this member's data differs from that of the other members. If its checksums are wrong,
-// Compare waits until enough members answer to tell why. Call it at the start: from then on, the others can ask this
-// member for its finding.
+// Compare waits until enough members respond to determine the cause. Call it at startup: from then on, the others can
+// ask this member for its finding.
 func (c *integrityChecker) Compare(ctx context.Context, s *embedded.Server) error {
-	s.AnswerChecks(c.findings(s))
-	for told := false; len(s.OtherVoters()) > 0; told = true {
+	s.AnswerChecks(c.findingHandler(s))
+	for logged := false; len(s.OtherVoters()) > 0; logged = true {
 		err := c.checkSums(ctx, s)
 		if fatal := cmp.Or(c.Fatal(), s.Crash()); fatal != nil {
 			return fatal
@@ -78,18 +78,18 @@ func (c *integrityChecker) Compare(ctx context.Context, s *embedded.Server) erro
 		if !errors.Is(err, errNoVerdict) {
 			break
 		}
-		if !told {
+		if !logged {
 			c.Dir.Log.Error().Err(err).Msg("this member serves nobody yet")
 		}
 		if err := timeouts.Sleep(ctx, verdictInterval); err != nil {
 			return err
 		}
 	}
-	return c.conclude(s, c.compareMembers(ctx, s))
+	return c.handleDamage(s, c.compareMembers(ctx, s))
 }
 
-// conclude adds advice to an error about damage. It also stops the member, unless it is the only one.
-func (c *integrityChecker) conclude(s *embedded.Server, err error) error {
+// handleDamage adds advice to an error about damage. It also stops the member, unless it is the only one.
+func (c *integrityChecker) handleDamage(s *embedded.Server, err error) error {
 	if !errors.Is(err, record.ErrDamaged) {
 		return err
 	}
@@ -108,10 +108,10 @@ func (c *integrityChecker) conclude(s *embedded.Server, err error) error {
 	return err
 }
 
-// ErrWithdrawn is the alarm after a wrong checksum from the writer.
+// ErrWithdrawn is the alarm that is raised after a checksum was deleted because its writer had computed it wrongly.
 var ErrWithdrawn = errors.New("a wrong checksum was written, and has been withdrawn")
 
-// errNoVerdict means that too few members answer to tell a damaged copy from a wrong checksum.
+// errNoVerdict means that too few members respond to distinguish a damaged copy from a wrong checksum.
 var errNoVerdict = errors.New("start all other members, whose copies show whether the data or its checksum is wrong")
 
 // verifyAt verifies the checksums of this member's copy at rev, or at its current revision if rev is 0. It returns the
@@ -136,18 +136,18 @@ func (c *integrityChecker) checkSums(ctx context.Context, s *embedded.Server) er
 	}
 	others := s.OtherVoters()
 	if !errors.Is(found, record.ErrDamaged) || len(others) == 0 {
-		return c.conclude(s, found)
+		return c.handleDamage(s, found)
 	}
-	same, patience := 0, transport.CallTimeout+4*time.Since(began) // the others read as much as this member has
+	same, timeout := 0, transport.CallTimeout+4*time.Since(began) // the others read as much as this member has
 	for i, m := range others {
-		switch theirs, err := c.askFinding(ctx, m, rev, patience); {
+		switch theirs, err := c.askFinding(ctx, m, rev, timeout); {
 		case err == nil && theirs == found.Error():
 			same++
 		case err == nil:
-			return c.conclude(s, found)
+			return c.handleDamage(s, found)
 		default:
-			if differing, _ := dissenters(ctx, s, c.Peers, others[i:i+1]); len(differing) > 0 {
-				return c.conclude(s, found)
+			if differing, _ := differingMembers(ctx, s, c.Peers, others[i:i+1]); len(differing) > 0 {
+				return c.handleDamage(s, found)
 			}
 		}
 	}
@@ -194,12 +194,12 @@ func (c *integrityChecker) compareMembers(ctx context.Context, s *embedded.Serve
 	if _, inUse, _ := s.Database(); len(others) == 0 || inUse > maxHashedBytes {
 		return nil
 	}
-	differing, agreeing := dissenters(ctx, s, c.Peers, others)
+	differing, agreeing := differingMembers(ctx, s, c.Peers, others)
 	if agreeing == len(others) {
 		c.confirmCopy()
 	}
 	if len(differing) > 0 {
-		differing, _ = dissenters(ctx, s, c.Peers, others)
+		differing, _ = differingMembers(ctx, s, c.Peers, others)
 	}
 	var names []string
 	for _, m := range differing {
@@ -221,9 +221,9 @@ func (c *integrityChecker) compareMembers(ctx context.Context, s *embedded.Serve
 	return nil
 }
 
-// dissenters returns the largest group of members that agree with each other, but not with this one. It also counts
-// the members that agree with this one.
-func dissenters(
+// differingMembers returns the largest group of members that agree with each other, but not with this one. It also
+// counts the members that agree with this one.
+func differingMembers(
 	ctx context.Context, s *embedded.Server, p *transport.Client, others []bootstrap.Member,
 ) (largest []bootstrap.Member, agreeing int) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
@@ -268,7 +268,7 @@ func dissenters(
 // member with another version of etcd, which may hash differently.
 func askHash(ctx context.Context, s *embedded.Server, p *transport.Client, m bootstrap.Member,
 	rev int64) *embedded.Hash {
-	if greeting, err := p.Reach(ctx, s.Quorum(), m); err != nil || greeting.Etcd != version.Version {
+	if handshake, err := p.Reach(ctx, s.Quorum(), m); err != nil || handshake.Etcd != version.Version {
 		return nil
 	}
 	for _, url := range m.URLs {
@@ -285,12 +285,13 @@ func askHash(ctx context.Context, s *embedded.Server, p *transport.Client, m boo
 	return nil
 }
 
-// A finding is what a member has found when it verified its checksums: the text of the damage, or "" for none. Members
-// compare findings as text, so these texts must stay the same between releases.
+// maxFindingBytes limits the length of a finding. A finding is the result of a member's check of its checksums: a
+// description of the damage, or "" for none. Members compare findings as text, so these texts must stay the same
+// between releases.
 const maxFindingBytes = 64 << 10
 
-// findings returns the handler that answers askFinding.
-func (c *integrityChecker) findings(s *embedded.Server) http.HandlerFunc {
+// findingHandler returns the handler that serves askFinding.
+func (c *integrityChecker) findingHandler(s *embedded.Server) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("member") != s.ID() {
 			http.Error(w, "another member has this address now", http.StatusConflict)
@@ -301,7 +302,7 @@ func (c *integrityChecker) findings(s *embedded.Server) http.HandlerFunc {
 			http.Error(w, "revision must be a number of 0 or more", http.StatusBadRequest)
 			return
 		}
-		if rev == 0 && c.isCopy() { // the caller is counting the witnesses against its own data
+		if rev == 0 && c.isCopy() { // the caller is counting independent copies that differ from its own
 			http.Error(w, "this member's data is an unconfirmed copy", http.StatusConflict)
 			return
 		}
@@ -347,8 +348,9 @@ func getFinding(ctx context.Context, client *http.Client, url string) (string, e
 	return string(text), err
 }
 
-// A member that has received the leader's database has any damage of the leader's, too, so it is no second witness
-// against a third member. The file copyMark says so, also after a restart, until all members have had the same hash.
+// copyMark returns the path of the file that marks this member's data as an unconfirmed copy. A member that has
+// received the leader's database also has any damage in it, so it must not count as a second vote against a third
+// member. The mark survives a restart, and stays until all members have had the same hash.
 func (c *integrityChecker) copyMark() string { return filepath.Join(c.Dir.Etcd(), "COPIED") }
 
 // MarkCopies returns a handler that passes requests on to etcd's, and notes when this member is sent a database.
@@ -368,7 +370,7 @@ func (c *integrityChecker) isCopy() bool {
 	return err == nil
 }
 
-// confirmCopy makes this member a witness again.
+// confirmCopy removes the mark, so that this member's data counts as an independent copy again.
 func (c *integrityChecker) confirmCopy() {
 	if err := os.Remove(c.copyMark()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.Dir.Log.Warn().Err(err).Msg("cannot note that the other members have confirmed this member's data")
@@ -380,22 +382,22 @@ const (
 	slowSendCheck = 3 * time.Second
 	// sendCheckDelay is the pause after a check that has failed.
 	sendCheckDelay = 3 * time.Second
-	// sendCheckLife bounds a check, and the use of a slow one's result.
-	sendCheckLife = 15 * time.Minute
+	// sendCheckTTL bounds a check, and also how long the result of a slow check is reused.
+	sendCheckTTL = 15 * time.Minute
 )
 
 // MaySend waits until s has verified its database, and may send it to another member. It returns false only if s stops,
 // as it does for damage. Use it as embedded.Config.MaySend.
 func (c *integrityChecker) MaySend(s *embedded.Server) bool {
 	return c.sending.await(s.Stopped(), func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), sendCheckLife)
+		ctx, cancel := context.WithTimeout(context.Background(), sendCheckTTL)
 		defer cancel()
 		return c.checkSums(ctx, s)
 	})
 }
 
-// sendCheck remembers a check that may have outlasted its receiver. Raft sends the snapshot again, and that attempt
-// uses the result, so even a large database gets through.
+// sendCheck caches the result of a check that may have taken longer than the snapshot's receiver waits. Raft then sends
+// the snapshot again, and that attempt reuses the result, so even a large database gets through.
 type sendCheck struct {
 	mu         sync.Mutex
 	validUntil time.Time
@@ -409,7 +411,7 @@ func (c *sendCheck) await(stopped <-chan struct{}, check func() error) bool {
 		err := check()
 		if err == nil {
 			if time.Since(began) >= slowSendCheck {
-				c.validUntil = began.Add(sendCheckLife)
+				c.validUntil = began.Add(sendCheckTTL)
 			}
 			break
 		}

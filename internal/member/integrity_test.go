@@ -31,7 +31,7 @@ func TestOnlyVerifiedDataIsSent(t *testing.T) {
 		want("damage after a quick check", c.await(stopped, failing), false)
 		want("a slow check", c.await(nil, func() error { <-time.After(time.Minute); return nil }), true)
 		want("raft's next attempt", c.await(stopped, failing), true)
-		<-time.After(sendCheckLife)
+		<-time.After(sendCheckTTL)
 		want("damage long after a slow check", c.await(stopped, failing), false)
 	})
 }

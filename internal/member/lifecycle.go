@@ -24,36 +24,36 @@ import (
 //
 //	check ──► decide ──► start ──► awaitLeader ──► serving ──► stopped
 //	 │  ▲      │  ▲        │            │
-//	 │  └──────┴──┼────────┴────────────┘ the quorum did not form, or this member must give way
+//	 │  └──────┴──┼────────┴────────────┘ the quorum did not form, or this member must yield
 //	 ▼            │
 //	replace ──────┘ the data is damaged, or does not belong to the quorum
 //
-// A member that finds that out while it serves stops with fault.ErrRestart, and its next process begins with check.
+// A member that discovers such data while it serves stops with fault.ErrRestart. Its next process begins with check.
 type state func(context.Context) (state, error)
 
 const (
-	// foundingTimeout is how long a founder waits for its quorum's first leader. After that it greets the others
-	// again, because they may have founded another quorum at the same moment.
-	foundingTimeout = timeouts.Silence
+	// bootstrapTimeout is how long a server that bootstraps a quorum waits for its first leader. After that it probes
+	// the others again, because they may have bootstrapped another quorum at the same moment.
+	bootstrapTimeout = timeouts.Silence
 	// maxStartAttempts limits the failed starts of an empty etcd. A start fails if the membership changes during it.
 	maxStartAttempts = 5
 )
 
-// live runs the states until etcd serves.
-func (m *member) live(ctx context.Context) (err error) {
+// runStates runs the state machine until etcd serves.
+func (m *member) runStates(ctx context.Context) (err error) {
 	for next := state(m.check); next != nil && err == nil; {
 		next, err = next(ctx)
 	}
 	return err
 }
 
-// check examines the data, and opens the peer port, at which the member answers greetings from then on.
+// check checks the data and opens the peer port, where the member serves its handshake from then on.
 func (m *member) check(context.Context) (_ state, err error) {
 	m.detach()
-	if err := m.examine(); err != nil {
+	if err := m.checkData(); err != nil {
 		return nil, err
 	}
-	m.hold()
+	m.resetHandshake()
 	if err := m.openPort(); err != nil {
 		return nil, err
 	}
@@ -63,10 +63,11 @@ func (m *member) check(context.Context) (_ state, err error) {
 	return m.decide, nil
 }
 
-// replace sets the data aside as soon as the others can do without it. Until then the member stays up, and says why.
+// replace sets the data aside as soon as the others can do without it. Until then the member stays up, and reports why
+// it waits.
 func (m *member) replace(ctx context.Context) (state, error) {
 	why := *m.retired
-	if why.Removed && m.Waiting == nil { // nobody would learn why it waits
+	if why.Removed && m.Waiting == nil { // there is no callback to report the wait to
 		return nil, m.removedError()
 	}
 	err := m.await(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) string {
@@ -85,27 +86,28 @@ func (m *member) replace(ctx context.Context) (state, error) {
 	return m.decide, err
 }
 
-// decide greets the others until a member with data may start, or an empty server may found or join a quorum.
+// decide probes the others until a member with data may start, or an empty server may bootstrap or join a quorum.
 func (m *member) decide(ctx context.Context) (state, error) {
 	m.cluster = &embedded.Cluster{Name: m.own.Name, URLs: m.own.Advertise, TLS: m.tls, Members: m.own.Cluster}
 	if m.data != nil {
-		return m.prove, nil
+		return m.decideWithData, nil
 	}
 	step, err := m.awaitStep(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return m.start, m.follow(step)
+	return m.start, m.applyStep(step)
 }
 
-// prove is one round of decide for a member with data. Raft does not see the data before it is shown to belong.
-func (m *member) prove(ctx context.Context) (state, error) {
+// decideWithData is one round of decide for a member with data. etcd does not start until the data is known to belong
+// to the quorum.
+func (m *member) decideWithData(ctx context.Context) (state, error) {
 	self := m.Greeting()
 	s := bootstrap.Standing{Wait: bootstrap.Strayed(self, peers.ThisMachine().Among)}
 	var others []bootstrap.Reply
 	if s.Wait == "" {
-		others = m.greetAtStart(ctx, self)
-		s = m.standing(self, others)
+		others = m.probeAtStart(ctx, self)
+		s = m.evaluateData(self, others)
 		s.Wait = cmp.Or(bootstrap.Conflict(self, others), s.Wait)
 	}
 	// The leader that has refused this data would refuse it again.
@@ -122,12 +124,12 @@ func (m *member) prove(ctx context.Context) (state, error) {
 	case s.Retire != nil:
 		return m.check, m.Dir.Retire(*s.Retire)
 	case s.Wait != "":
-		m.claim(false)
+		m.announceStart(false)
 		m.waiting.report(s.Wait)
-		return m.prove, m.waiting.pause(ctx)
+		return m.decideWithData, m.waiting.pause(ctx)
 	}
-	if m.claim(true); !self.Runs { // of two servers that claim at once, at least one sees the other
-		return m.prove, nil
+	if m.announceStart(true); !self.Runs { // probe again, so that one of two racing servers sees the other
+		return m.decideWithData, nil
 	}
 	if m.retired != nil {
 		return m.start, m.Dir.Reinstate()
@@ -144,12 +146,12 @@ func (m *member) start(context.Context) (state, error) {
 		if m.data != nil || errors.As(err, new(fault.Crash)) {
 			return nil, embedded.StartError(m.Dir.Etcd(), err)
 		}
-		if m.failures++; m.failures == maxStartAttempts {
+		if m.failedStarts++; m.failedStarts == maxStartAttempts {
 			return nil, fmt.Errorf("%w: %w", fault.ErrCluster, err)
 		}
 		return m.check, nil
 	}
-	if m.cluster.Join && e.ID() != m.stored.Load().ID { // a lagging member sent an old ID
+	if m.cluster.Join && e.ID() != m.baseHandshake.Load().ID { // a lagging member sent an old ID
 		return m.check, cmp.Or(e.Close(), files.Forget(m.Dir.Etcd()))
 	}
 	m.attach(e)
@@ -162,7 +164,7 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	var s bootstrap.Standing
 	gaveUp, err := m.whileUnready(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) (giveUp bool) {
 		if m.data != nil {
-			if s = m.standing(self, others); s != (bootstrap.Standing{}) {
+			if s = m.evaluateData(self, others); s != (bootstrap.Standing{}) {
 				return true
 			}
 		}
@@ -171,7 +173,7 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 		if noMajority && m.NoMajority != nil {
 			m.NoMajority(reason)
 		}
-		return self.Token != "" && len(self.List) > 1 && time.Since(began) > foundingTimeout
+		return self.Token != "" && len(self.List) > 1 && time.Since(began) > bootstrapTimeout
 	})
 	switch {
 	case gaveUp && s.Retire != nil:
@@ -179,7 +181,7 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	case gaveUp:
 		return m.check, m.closeEtcd(nil)
 	case err == nil:
-		m.served.Store(true)
+		m.hasServed.Store(true)
 		return nil, nil
 	case ctx.Err() == nil:
 		if err = cmp.Or(m.retireIfRefused(e), err); errors.Is(err, fault.ErrRemoved) {
@@ -189,8 +191,9 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	return nil, m.closeEtcd(err)
 }
 
-// serving acts on a round of greetings while the member serves.
-func (m *member) serving(self *bootstrap.Handshake, others []bootstrap.Reply) {
+// onPoll acts on a round of probes while the member serves. It stops etcd if this member must yield to another quorum
+// or another copy, or if its data no longer belongs to the quorum.
+func (m *member) onPoll(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	var end error
 	s := bootstrap.Judge(self, others)
 	if reason := cmp.Or(bootstrap.Yield(self, others), s.Wait); reason != "" {
@@ -199,7 +202,7 @@ func (m *member) serving(self *bootstrap.Handshake, others []bootstrap.Reply) {
 		end = m.retire(*s.Retire)
 	}
 	if end != nil {
-		m.yielded.Set(end)
+		m.stopReason.Set(end)
 		m.etcd.Load().Stop()
 		return
 	}
@@ -217,7 +220,7 @@ func (s *Server) AwaitVote(ctx context.Context) error {
 	if err := s.awaitVote(ctx); err != nil {
 		return err
 	}
-	past := s.member.past.Load()
+	past := s.member.generations.Load()
 	s.member.waiting.report("the quorum is storing this member's first write; if that takes long, check the disks")
 	if err := past.Begin(ctx); errors.Is(err, embedded.ErrStopped) {
 		return s.Err()
@@ -249,10 +252,10 @@ func (s *Server) awaitVote(ctx context.Context) error {
 	}
 }
 
-// Err says why etcd has stopped. It may ask other members, for 3 s at most.
+// Err reports why etcd has stopped. It may ask other members, for 3 s at most.
 func (s *Server) Err() error {
 	if m := s.member; m != nil && s.checker.Fatal() == nil {
-		if err := m.yielded.Get(); err != nil {
+		if err := m.stopReason.Get(); err != nil {
 			return err
 		}
 		if err := m.retireIfRefused(s.Etcd); err != nil {
@@ -265,7 +268,7 @@ func (s *Server) Err() error {
 	return errors.New("the embedded etcd has stopped; its last log lines say why")
 }
 
-// awaitStep greets the others until this empty server may found or join a quorum.
+// awaitStep probes the others until this empty server may bootstrap or join a quorum.
 func (m *member) awaitStep(ctx context.Context) (bootstrap.Step, error) {
 	var last bootstrap.Step
 	for since := time.Now(); ; {
@@ -294,15 +297,15 @@ func (m *member) nextStep(ctx context.Context) bootstrap.Step {
 	self := m.Greeting()
 	callers := m.callers(self)
 	self.Called = len(callers) > 0
-	m.stored.Store(self)
+	m.baseHandshake.Store(self)
 	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
 	return bootstrap.ForEmpty(self, others)
 }
 
-// follow sets etcd up to found or join a quorum as step says, and updates the greeting to match.
-func (m *member) follow(step bootstrap.Step) error {
-	g := *m.stored.Load()
-	cluster := types.URLsMap{m.own.Name: m.own.Advertise} // a founder is alone, and the others join later
+// applyStep configures etcd to bootstrap or join a quorum, as step has decided, and updates the handshake to match.
+func (m *member) applyStep(step bootstrap.Step) error {
+	g := *m.baseHandshake.Load()
+	cluster := types.URLsMap{m.own.Name: m.own.Advertise} // a new quorum starts with this member alone
 	if step.Action == bootstrap.Join {
 		g.Quorum, g.Token, g.Members = step.From.Quorum, step.From.Token, step.From.Members
 		var err error
@@ -316,46 +319,47 @@ func (m *member) follow(step bootstrap.Step) error {
 	m.cluster.Members, m.cluster.URLs, m.cluster.Token = cluster, cluster[m.own.Name], g.Token
 	m.cluster.Join = step.Action == bootstrap.Join
 	g.Former, g.Called = false, false
-	m.stored.Store(&g)
+	m.baseHandshake.Store(&g)
 	return nil
 }
 
 // clusterOf converts members to etcd's initial cluster. It keeps the URLs exactly as the other members spell them.
 func (m *member) clusterOf(members []bootstrap.Member) (cluster types.URLsMap, err error) {
 	cluster = types.URLsMap{}
-	for _, known := range members {
-		name := known.Name
-		if known.At(m.stored.Load().Own()) {
+	for _, peer := range members {
+		name := peer.Name
+		if peer.At(m.baseHandshake.Load().Own()) {
 			name = m.own.Name
 		} else if name == "" || name == m.own.Name || cluster[name] != nil {
-			name = known.ID
+			name = peer.ID
 		}
-		if cluster[name], err = types.NewURLs(known.URLs); err != nil {
-			return nil, fmt.Errorf("%w: member %s: %w", fault.ErrCluster, known.ID, err)
+		if cluster[name], err = types.NewURLs(peer.URLs); err != nil {
+			return nil, fmt.Errorf("%w: member %s: %w", fault.ErrCluster, peer.ID, err)
 		}
 	}
 	return cluster, nil
 }
 
-// turnPatience is how long a member lets members with newer data go first.
-const turnPatience = 10 * time.Second
+// startOrderTimeout is how long a member waits for members with newer data to start first.
+const startOrderTimeout = 10 * time.Second
 
-// standing judges the member's data by a round of greetings, while it does not serve.
-func (m *member) standing(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.Standing {
+// evaluateData decides from a round of probes whether the member's etcd may run. It is used while the member does not
+// serve.
+func (m *member) evaluateData(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.Standing {
 	s := bootstrap.Judge(self, others)
 	if s != (bootstrap.Standing{}) {
 		return s
 	}
-	if s.Wait = bootstrap.Turn(self, others); s.Wait != "" && m.outOfTurn.IsZero() {
-		m.outOfTurn = time.Now()
+	if s.Wait = bootstrap.Turn(self, others); s.Wait != "" && m.deferringSince.IsZero() {
+		m.deferringSince = time.Now()
 	}
-	if time.Since(m.outOfTurn) > turnPatience {
+	if time.Since(m.deferringSince) > startOrderTimeout {
 		s.Wait = ""
 	}
 	return s
 }
 
-// retire records that the data must not be served again. It returns the error with which a running member ends.
+// retire records that the data must not be served again. It returns the error with which a running member exits.
 func (m *member) retire(why bootstrap.Retirement) error {
 	end := fmt.Errorf("%s; %w", why.Reason, fault.ErrRestart)
 	if why.Removed && why.Lost == nil { // otherwise it must stay up, so that the quorum learns of the loss
@@ -364,8 +368,8 @@ func (m *member) retire(why bootstrap.Retirement) error {
 	return cmp.Or(m.Dir.Retire(why), end)
 }
 
-// retireIfRefused returns the error with which the member ends if the others have refused its etcd, and otherwise nil.
-// It may ask them, for 3 s at most.
+// retireIfRefused retires the data if the others have rejected this member's etcd, and returns the error with which the
+// member exits. Otherwise it returns nil. It may ask the other members, for 3 s at most.
 func (m *member) retireIfRefused(e *embedded.Server) error {
 	switch {
 	case e.Contradicted():
@@ -376,34 +380,34 @@ func (m *member) retireIfRefused(e *embedded.Server) error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		self := m.Greeting()
-		s := bootstrap.Judge(self, m.peers.GreetAll(ctx, m.othersOf(self))) // raft does not say what is lost
+		s := bootstrap.Judge(self, m.peers.GreetAll(ctx, m.othersOf(self))) // raft does not report lost writes
 		return m.retire(*cmp.Or(s.Retire, &bootstrap.Removal))
 	}
 	return nil
 }
 
 const (
-	// greetInterval is the time between two rounds of greetings while a member starts.
-	greetInterval = 100 * time.Millisecond
-	// explainInterval is that time while etcd runs without a leader.
-	explainInterval = 250 * time.Millisecond
+	// probeInterval is the time between two rounds of probes while a member starts.
+	probeInterval = 100 * time.Millisecond
+	// leaderlessProbeInterval replaces probeInterval while etcd runs without a leader.
+	leaderlessProbeInterval = 250 * time.Millisecond
 	// A reason to wait is first logged after firstLogDelay, and then once every reminderInterval.
 	firstLogDelay, reminderInterval = 2 * time.Second, time.Minute
 )
 
-// waiting reports why a member does not serve yet.
-type waiting struct {
+// waitReporter reports why a member does not serve yet.
+type waitReporter struct {
 	log    zerolog.Logger
-	tell   func(string) // may be nil
+	notify func(string) // may be nil
 	reason string
 	due    time.Time // when to log next
 }
 
-func (w *waiting) report(reason string) {
+func (w *waitReporter) report(reason string) {
 	if reason != w.reason {
 		w.reason, w.due = reason, time.Now().Add(firstLogDelay)
-		if w.tell != nil {
-			w.tell(reason)
+		if w.notify != nil {
+			w.notify(reason)
 		}
 	}
 	if time.Now().After(w.due) {
@@ -412,20 +416,20 @@ func (w *waiting) report(reason string) {
 	}
 }
 
-// pause waits for the next round of greetings.
-func (w *waiting) pause(ctx context.Context) error {
-	if err := timeouts.Sleep(ctx, greetInterval); err != nil {
+// pause waits for the next round of probes.
+func (w *waitReporter) pause(ctx context.Context) error {
+	if err := timeouts.Sleep(ctx, probeInterval); err != nil {
 		return fmt.Errorf("%s: %w", w.reason, err)
 	}
 	return nil
 }
 
-// await greets the others repeatedly until judge returns no reason to wait.
-func (m *member) await(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) string) error {
+// await probes the others repeatedly until evaluate returns no reason to wait.
+func (m *member) await(ctx context.Context, evaluate func(*bootstrap.Handshake, []bootstrap.Reply) string) error {
 	for {
 		self := m.Greeting()
-		others := m.greetAtStart(ctx, self)
-		reason := judge(self, others)
+		others := m.probeAtStart(ctx, self)
+		reason := evaluate(self, others)
 		if reason == "" {
 			return ctx.Err()
 		}
@@ -436,21 +440,21 @@ func (m *member) await(ctx context.Context, judge func(*bootstrap.Handshake, []b
 	}
 }
 
-// whileUnready waits until etcd serves. Meanwhile it passes each round of greetings to judge, which may give up.
-func (m *member) whileUnready(ctx context.Context, judge func(*bootstrap.Handshake, []bootstrap.Reply) (giveUp bool),
+// whileUnready waits until etcd serves. Meanwhile it passes each round of probes to evaluate, which may give up.
+func (m *member) whileUnready(ctx context.Context, evaluate func(*bootstrap.Handshake, []bootstrap.Reply) (giveUp bool),
 ) (gaveUp bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
-	var greeting sync.WaitGroup
-	greeting.Go(func() {
+	var probing sync.WaitGroup
+	probing.Go(func() {
 		defer cancel()
-		for !gaveUp && timeouts.Sleep(ctx, explainInterval) == nil {
+		for !gaveUp && timeouts.Sleep(ctx, leaderlessProbeInterval) == nil {
 			self := m.Greeting()
 			others := m.peers.GreetAll(ctx, m.othersOf(self))
-			gaveUp = ctx.Err() == nil && judge(self, others)
+			gaveUp = ctx.Err() == nil && evaluate(self, others)
 		}
 	})
 	err = m.etcd.Load().AwaitReady(ctx)
 	cancel()
-	greeting.Wait()
+	probing.Wait()
 	return gaveUp && errors.Is(err, context.Canceled), err
 }

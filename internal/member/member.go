@@ -21,40 +21,67 @@ import (
 // callerTimeout is how long a call from another quorum is remembered and reported.
 const callerTimeout = 10 * time.Second
 
-// member is what the states of a member share.
+// member holds the state of a quorum's member. The methods in lifecycle.go are its state machine.
 type member struct {
+	// startMember sets these fields, and they never change.
 	Config
 	own       peers.Place
-	process   string // see bootstrap.Handshake
+	process   string // random; see bootstrap.Handshake.Process
 	checker   *integrityChecker
-	waiting   waiting
-	disk      *fsyncMeter   // of the data directory
-	resigning chan struct{} // see Resign
+	disk      *fsyncMeter   // measures the disk of the data directory
+	resigning chan struct{} // unbuffered; from Resign to resignWhenUnfit
 
-	// The port stays open from the first check on.
+	// waiting has no lock. The state machine uses it, and after that AwaitVote.
+	waiting waitReporter
+
+	// The first check sets these fields. The port then stays open until the server closes, even while no etcd runs.
 	tls   etcdtransport.TLSInfo
 	peers *transport.Client
 	port  *transport.Server
 
-	data      *datadir.Summary      // nil for an empty server, and for data that cannot be used
-	retired   *bootstrap.Retirement // why the data cannot be used; with data, it is Unsure
-	damaged   bool                  // the reason is damage
-	replaced  bootstrap.Retirement  // the last reason of this process
-	outOfTurn time.Time             // when the member first let others go first
-	cluster   *embedded.Cluster     // how etcd is started
-	failures  int                   // failed starts of an empty etcd
-	changes   *Reconfig
+	// The next group belongs to the state machine, and has no lock. None of its fields changes after runStates has
+	// returned.
 
-	stored  atomic.Pointer[bootstrap.Handshake] // the greeting while etcd is not running
-	etcd    atomic.Pointer[embedded.Server]     // nil while etcd is not running
-	past    atomic.Pointer[generationTracker]   // of etcd
-	served  atomic.Bool                         // etcd has had a leader
-	yielded fault.Latest                        // why this member has stopped its etcd
-	foreign fault.Latest                        // which servers have the data of another quorum
+	// data describes the files as the last check found them. It is nil for an empty server and for unusable data. It
+	// stays nil when an empty server goes on to bootstrap or join a quorum.
+	data *datadir.Summary
+	// retired is why the data must not be served, as the last check found. If data is set too, retired is Unsure.
+	retired *bootstrap.Retirement
+	// damaged means that the reason is damage. Then retired is set, and data is nil.
+	damaged bool
+	// lastRetirement is why this process last gave its data up. It outlives retired, so that the handshake still
+	// reports it.
+	lastRetirement bootstrap.Retirement
+	// deferringSince is when the member first waited for members with newer data to start. It is never reset.
+	deferringSince time.Time
+	// cluster is the configuration for the next start of etcd.
+	cluster *embedded.Cluster
+	// failedStarts counts the failed starts of an empty etcd, and never exceeds maxStartAttempts.
+	failedStarts int
+	// changes belongs to the current etcd. attach sets it before it routes any request to that etcd.
+	changes *Reconfig
+
+	// Any goroutine may read the remaining fields, including the handlers of the peer port.
+
+	// baseHandshake is the handshake while etcd is not running, and the basis of it otherwise. It is set before the
+	// port opens. Only the state machine replaces it, and never changes a value that it has stored.
+	baseHandshake atomic.Pointer[bootstrap.Handshake]
+	// etcd is set by attach, and cleared by the next check. Once the member has served, it never changes, even if etcd
+	// stops.
+	etcd atomic.Pointer[embedded.Server]
+	// generations tracks the generations of etcd. attach sets it first, so it is never nil while etcd is set.
+	generations atomic.Pointer[generationTracker]
+	// hasServed becomes true when etcd first serves requests, and stays true.
+	hasServed atomic.Bool
+	// stopReason is why this member has stopped its own etcd. It is set before etcd is stopped.
+	stopReason fault.Latest
+	// foreignQuorum names the servers that had the data of another quorum in the last poll. It is nil if there were
+	// none.
+	foreignQuorum fault.Latest
 }
 
-// examine checks the data, and discards data that is not worth keeping: see datadir.Summary.
-func (m *member) examine() (err error) {
+// checkData checks the data directory, and discards data that is not worth keeping: see datadir.Summary.
+func (m *member) checkData() (err error) {
 	var damage string
 	if m.data, damage, err = m.Dir.Examine(); err != nil {
 		return err
@@ -67,7 +94,7 @@ func (m *member) examine() (err error) {
 	}
 	if m.retired != nil {
 		if !m.retired.Unsure {
-			m.data, m.replaced = nil, *m.retired
+			m.data, m.lastRetirement = nil, *m.retired
 		}
 		return nil
 	}
@@ -105,9 +132,9 @@ func (m *member) openPort() (err error) {
 	}
 	self := m.Greeting()
 	hosts := peers.HostsOf(m.own.Advertise.StringSlice())
-	for _, known := range self.Members {
-		if known.ID == self.ID { // the others use the old URLs until they learn the new ones
-			hosts = append(hosts, peers.HostsOf(known.URLs)...)
+	for _, peer := range self.Members {
+		if peer.ID == self.ID { // the others use the old URLs until they learn the new ones
+			hosts = append(hosts, peers.HostsOf(peer.URLs)...)
 		}
 	}
 	if m.tls, err = m.Member.Credentials(m.Dir.Path, hosts); err != nil {
@@ -117,7 +144,9 @@ func (m *member) openPort() (err error) {
 		return err
 	}
 	m.peers.From = self.URL
-	m.port, err = transport.NewServer(transport.ServerConfig{Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting})
+	m.port, err = transport.NewServer(transport.ServerConfig{
+		Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting,
+	})
 	if m.checker.Peers = m.peers; err == nil {
 		m.Member.Warn(m.own, m.Log)
 	}
@@ -138,13 +167,15 @@ func (m *member) closePort() error {
 func (m *member) attach(e *embedded.Server) {
 	m.changes = &Reconfig{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
 	routes := http.NewServeMux()
-	raft := &gate{Handler: m.checker.MarkCopies(e.PeerHandler()), member: m, etcd: e, heard: map[string]heard{}}
+	raft := &raftGate{
+		Handler: m.checker.MarkCopies(e.PeerHandler()), member: m, etcd: e, probes: map[string]cachedProbe{},
+	}
 	routes.Handle("/", raft)
 	routes.HandleFunc(AdmissionPath, m.serveAdmission)
 	routes.HandleFunc(WitnessPath, func(w http.ResponseWriter, r *http.Request) {
-		serveWitness(w, r, e)
+		serveCrashVote(w, r, e)
 	})
-	m.past.Store(trackGenerations(e, m.data))
+	m.generations.Store(trackGenerations(e, m.data))
 	m.etcd.Store(e)
 	m.port.Attach(&transport.Etcd{Handler: routes, Quorum: e.Quorum()})
 	if len(e.Members()) == 1 { // it needs nobody's vote
@@ -155,18 +186,18 @@ func (m *member) attach(e *embedded.Server) {
 // serveAdmission lets only a voter that has caught up admit a server. A member that is replaying the log sees the
 // others at their former addresses, and could remove the wrong one, even the last voter.
 func (m *member) serveAdmission(w http.ResponseWriter, r *http.Request) {
-	if !m.served.Load() || !m.Greeting().Votes() {
+	if !m.hasServed.Load() || !m.Greeting().Votes() {
 		http.Error(w, "it is still catching up with its quorum", http.StatusConflict)
 		return
 	}
-	m.changes.ServeAdmission(w, r)
+	m.changes.serveAdmission(w, r)
 }
 
-// closeEtcd closes an etcd that has not served. It returns cause, which may be nil, and why etcd cannot be closed.
+// closeEtcd closes an etcd that has not served. It returns cause, which may be nil, joined with any error from closing.
 func (m *member) closeEtcd(cause error) error {
 	e := m.etcd.Load()
 	err := e.Guard(func() error {
-		m.past.Load().Stop() // it may wait for a lock that a crash has left
+		m.generations.Load().Stop() // it may block on a lock that a crashed etcd still holds
 		return e.Close()
 	})
 	if err == nil {
@@ -184,13 +215,13 @@ func (m *member) detach() {
 
 func (m *member) reportForeign(text string) {
 	if text == "" {
-		m.foreign.Set(nil)
+		m.foreignQuorum.Set(nil)
 		return
 	}
-	if before := m.foreign.Get(); before == nil || before.Error() != text {
+	if before := m.foreignQuorum.Get(); before == nil || before.Error() != text {
 		m.Log.Error().Msg(text)
 	}
-	m.foreign.Set(errors.New(text))
+	m.foreignQuorum.Set(errors.New(text))
 }
 
 func (m *member) removedError() error {

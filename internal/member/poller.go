@@ -21,12 +21,13 @@ import (
 // needs no majority. `hquorum quorum`, `member list`, the doctor and the dashboard all read the result from
 // Poller.Members.
 
-// PeerState is what one server knows of a member of its quorum, or of itself. Every view of the members is made from it.
+// PeerState is what one server knows of a member of its quorum, or of itself. Every list of the members that users see
+// is built from it.
 type PeerState struct {
 	// Member is etcd's record. A server on an external etcd has only a Name.
 	bootstrap.Member
 	Self, Leader bool
-	// Problem says why the member does not count as present. Since is when it was first found missing.
+	// Problem is why the member does not count as present. Since is when it was first found missing.
 	Problem string
 	Since   time.Time
 	// Greeting is nil unless the member is present, and has a peer port.
@@ -43,7 +44,7 @@ func (m PeerState) Label() string {
 	return m.Name
 }
 
-// Unlisted reports whether the others who are present all have a member list, and m is in none of them.
+// Unlisted reports whether every other present member has a member list, and m is in none of those lists.
 func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 	for _, other := range all {
 		g := other.Greeting
@@ -61,41 +62,49 @@ func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 // Judge returns the member's condition, given its last report or nil.
 func (m PeerState) Judge(r *memberstatus.Report) membership.Condition {
 	g := cmp.Or(m.Greeting, &bootstrap.Handshake{})
-	return memberstatus.Evaluate(memberstatus.Evidence{Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r})
+	return memberstatus.Evaluate(memberstatus.Evidence{
+		Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r,
+	})
 }
 
-const refuses = "refuses connections"
+const problemRefused = "refuses connections"
 
 // PolledQuorum is a quorum with an embedded etcd, as one of its members sees it.
 type PolledQuorum interface {
-	// Greeting returns this member's own greeting.
+	// Greeting returns this member's own handshake.
 	Greeting() *bootstrap.Handshake
 	// Leader returns the leader's ID, or "".
 	Leader() string
 	// CalledBy reports whether the server at a peer URL has reached this process.
 	CalledBy(url string) bool
-	// GreetOthers greets all other servers once.
+	// GreetOthers probes all other servers once.
 	GreetOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply
-	// DiskDelays returns for how long this member's disk has been slow lately.
+	// DiskDelays returns how long this member's disk has been slow lately.
 	DiskDelays() time.Duration
 	// Resign makes this member hand leadership over soon, if it leads.
 	Resign()
 }
 
-// Poller polls the members. Set its fields before any method is called.
+// Poller polls the members. Set its exported fields before any method is called. It is then safe for concurrent use,
+// and rounds may overlap.
 type Poller struct {
-	// Quorum is nil if no embedded etcd lists the members. There is then nobody to greet.
+	// Quorum is nil if no embedded etcd lists the members. There is then nobody to probe.
 	Quorum PolledQuorum
 	// External describes an external etcd, as its client last found it. It may be nil.
 	External func() membership.Membership
 	Log      zerolog.Logger
 
-	distance atomic.Int64          // see Distance
-	flush    atomic.Pointer[flush] // see Flush
+	// distance is the result of Distance, in nanoseconds. It falls at once, but rises by at most 1/256 in a round.
+	distance atomic.Int64
+	// flush is the last positive result of QuorumFlush, or nil.
+	flush atomic.Pointer[flushSample]
 
-	mu      sync.Mutex
-	seen    map[string]PeerState // by address: Problem, Since and Greeting
-	greeted []bootstrap.Reply
+	mu sync.Mutex // guards the fields below, and is never held during a probe or while logging
+	// states has the last known state of each address. Only Problem, Since and Greeting are set, and Greeting is nil if
+	// there is a Problem. Since never moves back, and stays the same from one Problem to the next.
+	states map[string]PeerState
+	// lastReplies has the replies of the round that finished last.
+	lastReplies []bootstrap.Reply
 }
 
 // EverySecond calls round until ctx ends: once a second, unless it takes longer.
@@ -105,7 +114,7 @@ func EverySecond(ctx context.Context, round func(context.Context)) {
 	}
 }
 
-// Greet greets the members now, for a caller that cannot use the last round.
+// Greet runs one round of probes. Call it directly if the last regular round is too old to use.
 func (p *Poller) Greet(ctx context.Context) {
 	if p.Quorum == nil {
 		return
@@ -115,7 +124,7 @@ func (p *Poller) Greet(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	p.measure(self, others)
+	p.updateDistance(self, others)
 	p.noteFlush(self.QuorumFlush(others))
 	for _, r := range others {
 		i := slices.IndexFunc(self.Members, func(m bootstrap.Member) bool { return m.At(r.Address) })
@@ -127,7 +136,7 @@ func (p *Poller) Greet(ctx context.Context) {
 			p.note(r.Address, "", now)
 			continue
 		case r.Refused:
-			now.Problem = refuses
+			now.Problem = problemRefused
 		case now.Problem == "" && r.ID != self.Members[i].ID:
 			now.Problem = "answers with the data of another member (ID " + r.ID + ")"
 		case now.Problem == "":
@@ -137,14 +146,14 @@ func (p *Poller) Greet(ctx context.Context) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.greeted = others
+	p.lastReplies = others
 }
 
 // Retired returns the servers of the last round that have given up their data, and have not joined again.
 func (p *Poller) Retired() (all []PeerState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, r := range p.greeted {
+	for _, r := range p.lastReplies {
 		if r.Handshake != nil && r.Former {
 			all = append(all, PeerState{Member: bootstrap.Member{Name: r.Name}, Greeting: r.Handshake})
 		}
@@ -167,23 +176,23 @@ func (p *Poller) note(address, name string, now PeerState) {
 func (p *Poller) record(address string, now PeerState) (before PeerState, recorded bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if before = p.seen[address]; now.Since.Before(before.Since) {
+	if before = p.states[address]; now.Since.Before(before.Since) {
 		return before, false
 	}
 	if before.Problem != "" && now.Problem != "" {
 		now.Since = before.Since
 	}
-	if p.seen == nil {
-		p.seen = map[string]PeerState{}
+	if p.states == nil {
+		p.states = map[string]PeerState{}
 	}
-	p.seen[address] = now
+	p.states[address] = now
 	return before, true
 }
 
-// Refuses records that a member's port refuses connections, and reports whether the member was present until now. It
-// does not log, so a slow disk cannot delay it.
-func (p *Poller) Refuses(m bootstrap.Member) bool {
-	before, _ := p.record(bootstrap.Address(m.URLs[0]), PeerState{Problem: refuses, Since: time.Now()})
+// recordRefused records that a member's port refuses connections, and reports whether the member was present until now.
+// It does not log, so a slow disk cannot delay it.
+func (p *Poller) recordRefused(m bootstrap.Member) bool {
+	before, _ := p.record(bootstrap.Address(m.URLs[0]), PeerState{Problem: problemRefused, Since: time.Now()})
 	return before.Problem == ""
 }
 
@@ -193,7 +202,7 @@ func (p *Poller) Members() (all []PeerState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, record := range self.Members {
-		m := p.seen[bootstrap.Address(record.URLs[0])]
+		m := p.states[bootstrap.Address(record.URLs[0])]
 		if record.ID == self.ID {
 			m = PeerState{Self: true, Greeting: self}
 		}
@@ -206,13 +215,13 @@ func (p *Poller) Members() (all []PeerState) {
 	return all
 }
 
-// Distance returns the round trip to the nearest members that make a majority with this one, or 0 if it is unknown.
-// It is quick.
+// Distance returns the round-trip time to the nearest members that make a majority with this one, or 0 if it is
+// unknown. It never blocks.
 func (p *Poller) Distance() time.Duration { return time.Duration(p.distance.Load()) }
 
-// measure takes a round of greetings into account. The fastest round counts, because load only ever adds time. It ages
-// within minutes, so that a network may become slower.
-func (p *Poller) measure(self *bootstrap.Handshake, others []bootstrap.Reply) {
+// updateDistance updates Distance from a round of probes. The fastest round counts, because load only ever adds time.
+// That minimum drifts upwards within minutes, so that it follows a network that has become slower.
+func (p *Poller) updateDistance(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	var trips []time.Duration
 	for _, r := range others {
 		if r.NotIn(self.Quorum) == "" {
@@ -228,19 +237,19 @@ func (p *Poller) measure(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	p.distance.Store(int64(min(trips[needed-1], before+before/256)))
 }
 
-// flushMemory is how long a round counts. That bridges a lost greeting or an election. A member that is cut off has
-// still forgotten the slow disks before its limit of silence.
-const flushMemory = timeouts.Silence / 2
+// flushTTL is how long a round's flush time stays valid. It is long enough to bridge a lost probe or an election. It is
+// short enough that a member that is cut off forgets the slow disks before timeouts.Silence has passed.
+const flushTTL = timeouts.Silence / 2
 
-// flush is what a round has found.
-type flush struct {
+// flushSample is the result of QuorumFlush in one round.
+type flushSample struct {
 	took time.Duration
 	at   time.Time
 }
 
-// Flush returns the latest bootstrap.Handshake.QuorumFlush, or 0 if no recent round had one. It is quick.
+// Flush returns the latest bootstrap.Handshake.QuorumFlush, or 0 if no recent round had one. It never blocks.
 func (p *Poller) Flush() time.Duration {
-	if f := p.flush.Load(); f != nil && time.Since(f.at) < flushMemory {
+	if f := p.flush.Load(); f != nil && time.Since(f.at) < flushTTL {
 		return f.took
 	}
 	return 0
@@ -248,16 +257,17 @@ func (p *Poller) Flush() time.Duration {
 
 func (p *Poller) noteFlush(took time.Duration) {
 	if took > 0 {
-		p.flush.Store(&flush{took, time.Now()})
+		p.flush.Store(&flushSample{took, time.Now()})
 	}
 }
 
 // reachTimeout outlasts the usual DNS caches. After it, a member that still has not called is no reason to wait.
 const reachTimeout = 2 * time.Minute
 
-// Unreached returns a function that says whether a member that has just started is still out of reach for a running
-// voter, which may know only its former address. The two could not serve together, so it is too early to stop the
-// third. Members that are down do not count. Once the function has returned nil, it always does.
+// Unreached returns a readiness check for a member that has just started. The check fails while a running voter has not
+// called this member yet, perhaps because it knows only the former address. Those two could not serve together, so it
+// is too early to stop the third member. Members that are down do not count. Once the check has returned nil, it always
+// does.
 func (p *Poller) Unreached() func() error {
 	var reached atomic.Bool
 	began := time.Now()
@@ -266,7 +276,7 @@ func (p *Poller) Unreached() func() error {
 			return nil
 		}
 		for _, m := range p.Members() {
-			runs := m.Problem == "" && (m.Greeting == nil || m.Greeting.Runs) // nil: it has yet to be greeted
+			runs := m.Problem == "" && (m.Greeting == nil || m.Greeting.Runs) // nil: it has not been probed yet
 			if runs && !m.Self && !m.Learner && !slices.ContainsFunc(m.URLs, p.Quorum.CalledBy) {
 				return fmt.Errorf("%s has not reached this member yet (does DNS still have its former address?)",
 					m.Label())

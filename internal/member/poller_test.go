@@ -9,16 +9,17 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
-// greeted is a quorum of a, b and c, as a sees it. A clone of b answers at c's address, which is in no list.
-type greeted struct{ caller string }
+// fakeQuorum is a quorum of a, b and c, as a sees it. A clone of b responds at the address of c, which is in no member
+// list.
+type fakeQuorum struct{ caller string }
 
-func (q greeted) CalledBy(url string) bool { return url == q.caller }
+func (q fakeQuorum) CalledBy(url string) bool { return url == q.caller }
 
-func (greeted) Leader() string            { return "a" }
-func (greeted) DiskDelays() time.Duration { return 0 }
-func (greeted) Resign()                   {}
+func (fakeQuorum) Leader() string            { return "a" }
+func (fakeQuorum) DiskDelays() time.Duration { return 0 }
+func (fakeQuorum) Resign()                   {}
 
-func (greeted) Greeting() *bootstrap.Handshake {
+func (fakeQuorum) Greeting() *bootstrap.Handshake {
 	g := &bootstrap.Handshake{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}
 	for _, id := range []string{"a", "b", "c"} {
 		g.Members = append(g.Members, bootstrap.Member{ID: id, Name: id, URLs: []string{"https://" + id + ":1"}})
@@ -26,14 +27,14 @@ func (greeted) Greeting() *bootstrap.Handshake {
 	return g
 }
 
-func (greeted) GreetOthers(_ context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
+func (fakeQuorum) GreetOthers(_ context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
 	b := *self
 	b.ID, b.Runs = "b", true
 	return []bootstrap.Reply{{Address: "b:1", Handshake: &b}, {Address: "c:1", Handshake: &b}}
 }
 
-func TestCloneAndLists(t *testing.T) {
-	p := &Poller{Quorum: greeted{}}
+func TestCloneAtAnUnlistedAddressIsReported(t *testing.T) {
+	p := &Poller{Quorum: fakeQuorum{}}
 	p.Greet(t.Context())
 	all := p.Members()
 	for _, m := range all {
@@ -43,9 +44,9 @@ func TestCloneAndLists(t *testing.T) {
 	}
 }
 
-func TestUnreached(t *testing.T) {
+func TestUnreachedWaitsUntilRunningVotersHaveCalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := &greeted{}
+		q := &fakeQuorum{}
 		p := &Poller{Quorum: q}
 		p.Greet(t.Context())
 		early, late := p.Unreached(), p.Unreached()
@@ -64,7 +65,7 @@ func TestUnreached(t *testing.T) {
 	})
 }
 
-func TestDistance(t *testing.T) {
+func TestDistanceIsToTheNearestMajority(t *testing.T) {
 	const ms, silent = time.Millisecond, 0
 	type round []time.Duration
 	for name, c := range map[string]struct {
@@ -90,7 +91,7 @@ func TestDistance(t *testing.T) {
 				}
 				others = append(others, r)
 			}
-			p.measure(self, others)
+			p.updateDistance(self, others)
 		}
 		if got := p.Distance(); got != c.want {
 			t.Errorf("%s: got %v; want %v", name, got, c.want)

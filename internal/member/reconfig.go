@@ -35,16 +35,17 @@ import (
 // lags.
 const retryInterval = 250 * time.Millisecond
 
-// Reconfig changes the members of the quorum that Server belongs to.
+// Reconfig changes the members of the quorum that Server belongs to. Its methods are safe for concurrent use, and its
+// exported fields never change.
 type Reconfig struct {
 	Server *embedded.Server
-	// Peers, Own and Greeting are zero for a server that is alone.
+	// Peers, Own and Greeting are zero for a standalone server.
 	Greeting func() *bootstrap.Handshake
 	Peers    *transport.Client
 	Own      peers.Place
 	Log      zerolog.Logger
 
-	admitting sync.Mutex // held while a server is admitted
+	admitting sync.Mutex // held during admit, so that this member admits one server at a time
 }
 
 // newMemberID returns a random member ID.
@@ -62,20 +63,21 @@ func (c *Reconfig) Find(name string) (bootstrap.Member, error) {
 		}
 		known = append(known, strings.TrimPrefix(m.Name+" "+m.ID, " "))
 	}
-	return bootstrap.Member{}, fmt.Errorf("%w: %q; the members are %s", fault.ErrMember, name, strings.Join(known, ", "))
+	return bootstrap.Member{}, fmt.Errorf("%w: %q; the members are %s", fault.ErrMember, name,
+		strings.Join(known, ", "))
 }
 
-// Remove takes a member out. It stops by itself, if it lives. now is the present state of all members.
+// Remove removes m from the quorum. If m is running, it then stops by itself. now is the current state of all members.
 func (c *Reconfig) Remove(ctx context.Context, m bootstrap.Member, now []PeerState) error {
 	if len(now) == 1 {
 		return fmt.Errorf("%w: %s is the only one; stop it and remove its data directory instead",
 			fault.ErrMember, cmp.Or(m.Name, m.ID))
 	}
-	if err := checkRemains(m, now); err != nil {
+	if err := checkMajorityRemains(m, now); err != nil {
 		return err
 	}
 	err := c.retry(ctx, func() error { return c.Server.Remove(ctx, m.ID) })
-	// A member that removes itself may have to stop before it hears of that: the others know.
+	// A member that removes itself may stop before it learns the outcome, so ask the others.
 	if err != nil && (m.ID != c.Server.ID() || !c.Removed()) {
 		return err
 	}
@@ -83,8 +85,8 @@ func (c *Reconfig) Remove(ctx context.Context, m bootstrap.Member, now []PeerSta
 	return nil
 }
 
-// checkRemains refuses to remove a member without which the voters that work would be no majority.
-func checkRemains(leaving bootstrap.Member, all []PeerState) error {
+// checkMajorityRemains returns an error if the working voters would not be a majority without the leaving member.
+func checkMajorityRemains(leaving bootstrap.Member, all []PeerState) error {
 	voters, answering := 0, 0
 	for _, m := range all {
 		if !m.Learner && m.ID != leaving.ID {
@@ -145,8 +147,11 @@ func (c *Reconfig) Removed() bool {
 // AdmissionPath is the endpoint at which an empty server asks to join the quorum.
 const AdmissionPath = "/hquorum/admission"
 
-// askToJoin asks the sponsor to add the server self. It returns "" on success, and otherwise the reason.
-func askToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Handshake, sponsor bootstrap.Reply) string {
+// askToJoin asks the member sponsor to add the server self to its quorum. It returns "" on success, and otherwise the
+// reason.
+func askToJoin(
+	ctx context.Context, peers *transport.Client, self *bootstrap.Handshake, sponsor bootstrap.Reply,
+) string {
 	query := url.Values{"url": {self.URL}, "id": {self.ID}}.Encode()
 	_, err := peers.Call(ctx, http.MethodPost, "https://"+sponsor.Address+AdmissionPath+"?"+query, nil, &struct{}{})
 	if err == nil {
@@ -158,8 +163,8 @@ func askToJoin(ctx context.Context, peers *transport.Client, self *bootstrap.Han
 	return fmt.Sprintf("%s cannot admit this server yet: %v", sponsor.Name, err)
 }
 
-// ServeAdmission answers askToJoin.
-func (c *Reconfig) ServeAdmission(w http.ResponseWriter, r *http.Request) {
+// serveAdmission handles the request of askToJoin.
+func (c *Reconfig) serveAdmission(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		http.Error(w, "it admits only a server that has shown a member's certificate", http.StatusConflict)
 		return
@@ -185,7 +190,7 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 	if c.Server.Member(hexID) != nil {
 		return nil
 	}
-	// Read the members before greeting the server, so that only a member that predates the server can be removed.
+	// Read the members before probing the server, so that only a member that predates the server can be removed.
 	self, address := c.Greeting(), bootstrap.Address(peerURL)
 	empty := c.Peers.Greet(ctx, peerURL)
 	switch {
@@ -194,7 +199,7 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 	case empty.ID != hexID || empty.Quorum != "":
 		return fmt.Errorf("another server answers at %s: check the list, and this server's --name", address)
 	}
-	former, refusal := bootstrap.Admit(self, empty.Handshake, c.greetUnlisted(ctx, self, empty.List),
+	former, refusal := bootstrap.Admit(self, empty.Handshake, c.probeUnlisted(ctx, self, empty.List),
 		peers.ThisMachine().Among)
 	if refusal != "" {
 		return errors.New(refusal)
@@ -226,8 +231,8 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 	return nil
 }
 
-// greetUnlisted greets the members and the listed servers that another list leaves out.
-func (c *Reconfig) greetUnlisted(ctx context.Context, self *bootstrap.Handshake, list []string) []bootstrap.Reply {
+// probeUnlisted probes the members and the listed servers that are missing from list.
+func (c *Reconfig) probeUnlisted(ctx context.Context, self *bootstrap.Handshake, list []string) []bootstrap.Reply {
 	urls := c.Own.Others()
 	for _, m := range self.Members {
 		urls = append(urls, m.URLs[0])
@@ -243,9 +248,9 @@ func unconfirmed(err error) error {
 	return fmt.Errorf("its quorum has not confirmed the change (%w)", err)
 }
 
-// Settle publishes this member's current peer URLs to the others, and promotes it to a voter. It retries until it
+// becomeVoter publishes this member's current peer URLs to the others, and promotes it to a voter. It retries until it
 // succeeds, whatever error etcd returns, because other members may be down for a while.
-func (c *Reconfig) Settle(ctx context.Context) {
+func (c *Reconfig) becomeVoter(ctx context.Context) {
 	var before string
 	for {
 		done, err := c.step(ctx)

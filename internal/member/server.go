@@ -24,22 +24,31 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// Server is an embedded etcd that serves, and all that goes on beside it.
+// Server is an embedded etcd that serves, together with its background tasks.
 type Server struct {
+	// Start sets all fields, and none changes afterwards.
+
 	Etcd *embedded.Server
-	// Conn is its only client.
-	Conn    etcd.Conn
+	// Conn is the only client of Etcd.
+	Conn etcd.Conn
+	// Poller and Changes are never nil. Poller.Quorum is nil for a standalone server.
 	Poller  *Poller
 	Changes *Reconfig
 
-	member      *member // nil for a server that is alone
+	// member and failover are both nil for a standalone server, and both set otherwise.
+	member   *member
+	failover *failover
+
 	checker     *integrityChecker
 	maintenance *embedded.Maintenance
-	succession  *failover
-	disks       []*fsyncMeter
-	ctx         context.Context // ends with Close
-	cancel      context.CancelFunc
-	running     sync.WaitGroup
+	// disks has the meter of the data directory, and then the journal's if that is elsewhere. It is empty with
+	// UnsafeNoSync.
+	disks []*fsyncMeter
+
+	// Close cancels ctx, and waits for the tasks in running before it closes Etcd.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 }
 
 // Start starts etcd in a directory whose lock the caller holds, and waits until it serves. ctx bounds the start. If the
@@ -54,7 +63,7 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 	s := &Server{checker: &integrityChecker{Dir: c.Dir}, Poller: &Poller{Log: c.Log}, cancel: func() {}}
 	disk := newFsyncMeter(c.Dir.Path)
 	if c.Member.Alone() {
-		s.Etcd, err = startAlone(ctx, c, s.checker)
+		s.Etcd, err = startStandalone(ctx, c, s.checker)
 		s.Changes = &Reconfig{Server: s.Etcd, Log: c.Log}
 	} else {
 		err = s.startMember(ctx, c, disk)
@@ -63,8 +72,9 @@ func Start(ctx context.Context, c Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.Conn = s.Etcd.Conn()
-	s.Conn.Lease = s.Etcd.Leases(s.unopposed)
-	s.maintenance = embedded.NewMaintenance(s.Etcd, embedded.Others{Present: s.present, Works: s.works}, c.Turn, c.Log)
+	s.Conn.Lease = s.Etcd.Leases(s.confirmsLeader)
+	others := embedded.Others{Present: s.checkPresent, Works: s.checkCanLead}
+	s.maintenance = embedded.NewMaintenance(s.Etcd, others, c.Turn, c.Log)
 	if err = s.checker.Compare(ctx, s.Etcd); err == nil {
 		if err = s.Etcd.Guard(func() error { return s.maintenance.MakeRoom(ctx) }); err != nil {
 			err = cmp.Or(s.Etcd.Crash(), err)
@@ -83,15 +93,15 @@ func (s *Server) startMember(ctx context.Context, c Config, disk *fsyncMeter) er
 		return err
 	}
 	m := &member{Config: c, own: own, checker: s.checker, process: rand.Text(), disk: disk}
-	m.waiting, m.resigning = waiting{log: c.Log, tell: c.Waiting}, make(chan struct{})
-	if err := m.live(ctx); err != nil {
+	m.waiting, m.resigning = waitReporter{log: c.Log, notify: c.Waiting}, make(chan struct{})
+	if err := m.runStates(ctx); err != nil {
 		return errors.Join(err, m.closePort())
 	}
 	s.member, s.Etcd, s.Changes, s.Poller.Quorum = m, m.etcd.Load(), m.changes, m
 	return nil
 }
 
-// startTasks starts what goes on beside etcd, until Close.
+// startTasks starts the background tasks, which run until Close.
 func (s *Server) startTasks(c Config, disk *fsyncMeter) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	ctx := s.ctx
@@ -112,15 +122,15 @@ func (s *Server) startTasks(c Config, disk *fsyncMeter) {
 	}
 	leaders := proposal.NewTracker()
 	s.Conn = leaders.Bound(s.Conn, nil)
-	s.succession = newFailover(s.Etcd, s.member.peers, s.Poller.Refuses, c.Log)
+	s.failover = newFailover(s.Etcd, s.member.peers, s.Poller.recordRefused, c.Log)
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
 	s.running.Go(func() { EverySecond(ctx, s.Poller.Greet) })
-	s.running.Go(func() { s.Changes.Settle(ctx) })
-	s.running.Go(func() { s.succession.Run(ctx) })
+	s.running.Go(func() { s.Changes.becomeVoter(ctx) })
+	s.running.Go(func() { s.failover.Run(ctx) })
 	s.running.Go(func() { s.resignWhenUnfit(ctx) })
 }
 
-// Members returns the members as of the last poll. A server that is alone is its only member.
+// Members returns the members as of the last poll. A standalone server is its own only member.
 func (s *Server) Members() []PeerState {
 	if s.member != nil {
 		return s.Poller.Members()
@@ -129,7 +139,7 @@ func (s *Server) Members() []PeerState {
 	return []PeerState{{Member: s.Etcd.Members()[0], Self: true, Leader: s.Etcd.Leads(), Greeting: self}}
 }
 
-// Relay returns the listener for forwarded writes and its address. The listener is nil for a server that is alone.
+// Relay returns the listener for forwarded writes and its address. The listener is nil for a standalone server.
 func (s *Server) Relay() (net.Listener, string) {
 	if s.member == nil {
 		return nil, ""
@@ -137,7 +147,7 @@ func (s *Server) Relay() (net.Listener, string) {
 	return s.member.port.Relay(), s.member.own.Advertise[0].Host
 }
 
-// Certificate returns the operator's own certificate, or nil.
+// Certificate returns the peer certificate that the operator has configured, or nil.
 func (s *Server) Certificate() *x509.Certificate {
 	if s.member == nil {
 		return nil
@@ -146,12 +156,12 @@ func (s *Server) Certificate() *x509.Certificate {
 	return cert
 }
 
-// LastFailover is as in package succession.
+// LastFailover returns how long this member was without a leader after a recent crash of the leader, or 0.
 func (s *Server) LastFailover() time.Duration {
 	if s.member == nil {
 		return 0
 	}
-	return s.succession.LastFailover()
+	return s.failover.LastFailover()
 }
 
 // Disks returns the last measured state of the disks.
@@ -168,7 +178,7 @@ func (s *Server) Trouble() error { return s.maintenance.Trouble() }
 // Warnings returns the problems of a server that still works.
 func (s *Server) Warnings() (all []error) {
 	if m := s.member; m != nil {
-		all = append(all, m.foreign.Get(), m.Member.CertificateEnds(time.Now()))
+		all = append(all, m.foreignQuorum.Get(), m.Member.CertificateEnds(time.Now()))
 	}
 	for _, d := range s.Disks() {
 		all = append(all, d.Problem)
@@ -176,20 +186,20 @@ func (s *Server) Warnings() (all []error) {
 	return slices.DeleteFunc(all, func(err error) bool { return err == nil })
 }
 
-// Verify checks the data, as package integrity describes.
+// Verify checks the data against its checksums, the disk and the other members: see integrity.go.
 func (s *Server) Verify(ctx context.Context) error { return s.checker.Verify(ctx, s.Etcd) }
 
-// Close stops etcd and all that goes on beside it. It may never return after a crash, so call it through Etcd.Guard.
+// Close stops etcd and the background tasks. It may never return after a crash, so call it through Etcd.Guard.
 func (s *Server) Close() error {
 	s.cancel()
 	s.handOverAtStop()
 	s.running.Wait()
 	if s.member != nil {
-		s.member.past.Load().Stop()
+		s.member.generations.Load().Stop()
 	}
 	err := s.Conn.Client.Close()
 	if errors.Is(err, context.Canceled) {
-		err = nil // how a client without a connection says that it was open
+		err = nil // an in-process client returns this from a successful Close
 	}
 	return errors.Join(err, s.Etcd.Close(), s.member.closePort())
 }
@@ -198,13 +208,13 @@ func (s *Server) Close() error {
 type Config struct {
 	Dir    datadir.Dir
 	Member peers.Options
-	// Journal means that the server may use a journal. JournalDir is its place, if that is outside of Dir.
+	// Journal means that the server may use a journal. JournalDir is its directory, if that is outside of Dir.
 	Journal      bool
 	JournalDir   string
 	Quota        int64
 	MaxBuffer    int
 	UnsafeNoSync bool
-	Turn         time.Duration // a member's, to defragment; 0 means the default
+	Turn         time.Duration // length of each member's turn to defragment; 0 means the default
 	Waiting      func(reason string)
 	NoMajority   func(reason string)
 	Log          zerolog.Logger
@@ -221,8 +231,8 @@ func (c Config) etcdConfig(cluster *embedded.Cluster, checker *integrityChecker)
 	return config
 }
 
-// startAlone starts an etcd that has no port.
-func startAlone(ctx context.Context, c Config, checker *integrityChecker) (*embedded.Server, error) {
+// startStandalone starts an etcd that has no other members and no peer port.
+func startStandalone(ctx context.Context, c Config, checker *integrityChecker) (*embedded.Server, error) {
 	if _, err := c.Dir.Prepare(); err != nil {
 		return nil, err
 	}

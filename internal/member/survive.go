@@ -57,7 +57,7 @@ func Survive(ctx context.Context, c Config) (err error) {
 	return startAsOnlyMember(ctx, c, prefixes)
 }
 
-// startAsOnlyMember runs etcd once, to remove the other members and to note the loss.
+// startAsOnlyMember runs etcd once, to remove the other members and to record the possible loss of writes.
 func startAsOnlyMember(ctx context.Context, c Config, prefixes []string) (err error) {
 	database, err := os.Stat(files.DatabaseFile(c.Dir.Etcd()))
 	if err != nil {
@@ -73,7 +73,8 @@ func startAsOnlyMember(ctx context.Context, c Config, prefixes []string) (err er
 	if err := e.AwaitReady(ctx); err != nil {
 		return err
 	}
-	if err := embedded.NewMaintenance(e, embedded.Others{}, 0, c.Log).MakeRoom(ctx); err != nil { // it lifts an alarm
+	// This clears a NOSPACE alarm.
+	if err := embedded.NewMaintenance(e, embedded.Others{}, 0, c.Log).MakeRoom(ctx); err != nil {
 		return err
 	}
 	conn := e.Conn()
@@ -86,8 +87,9 @@ func startAsOnlyMember(ctx context.Context, c Config, prefixes []string) (err er
 	return nil
 }
 
-// noteLoss leaves a note beside the tree at prefix, for which the first server on it ends all sessions. The note is
-// part of the data, so it goes aside with it if the survivor gives up, and a member that joins early has it, too.
+// noteLoss stores a marker beside the tree at prefix. The first server that starts on that tree sees the marker, and
+// ends all sessions. The marker is part of the data, so it is set aside with the data if the survivor gives up, and a
+// member that joins early receives it too.
 func noteLoss(ctx context.Context, conn etcd.Conn, prefix string) error {
 	st, err := etcd.New(conn, etcd.Options{Prefix: prefix, ID: "survive"})
 	if err != nil {
@@ -99,7 +101,7 @@ func noteLoss(ctx context.Context, conn etcd.Conn, prefix string) error {
 	case claim != nil && err == nil:
 		claim.Survived = true
 		return claim.Note(ctx)
-	case errors.Is(err, record.ErrDamaged): // no server starts on it, and that says what to do
+	case errors.Is(err, record.ErrDamaged): // no server starts on such data, and its error has the advice
 		return nil
 	}
 	return err

@@ -10,9 +10,9 @@ import (
 
 const s = time.Second
 
-func TestRounds(t *testing.T) {
+func TestServerStepsAsideOnlyWhileClearlySlowerThanAMajority(t *testing.T) {
 	good, slow := []Delays{{}, {}}, Delays{Disk: 10 * s, Store: 10 * s}
-	process, disk, store := troubles[0], troubles[1], troubles[2]
+	process, disk, store := asideReasons[0], asideReasons[1], asideReasons[2]
 	waiting := func(d time.Duration) []Delays { return []Delays{{Store: d}, {Store: d}} }
 	var j Race
 	for _, round := range []struct {

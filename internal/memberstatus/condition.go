@@ -11,32 +11,35 @@ import (
 
 // Evidence is what one server knows of a member, or of itself.
 type Evidence struct {
-	Missing       bool          // it does not answer as that member
-	Flush, Locked time.Duration // as in its greeting
-	Report        *Report       // its last one, or nil
+	Missing       bool          // no server responds as that member
+	Flush, Locked time.Duration // as in its bootstrap.Handshake
+	Report        *Report       // its last report, or nil
 }
 
-// Report is a member's own account of how it serves.
+// Report is a member's own description of its state.
 type Report struct {
 	membership.Causes
 	Release string
 	Age     time.Duration
-	Missed  bool // a later round has brought none
+	Missed  bool // a later poll has returned no report
 }
 
 // Evaluate returns the condition of a member.
 func Evaluate(e Evidence) membership.Condition {
 	wait := max(e.Flush, e.Locked)
 	hangs, locked := wait >= timeouts.Silence, e.Locked >= max(timeouts.Election, timeouts.CommitFlushes*e.Flush)
-	c := e.Report.holding() | membership.Waits.If(wait >= timeouts.Election) | membership.DatabaseLocked.If(locked) |
+	c := e.Report.currentCauses() | membership.Waits.If(wait >= timeouts.Election) |
+		membership.DatabaseLocked.If(locked) |
 		membership.DatabaseHangs.If(hangs && locked) | membership.DiskHangs.If(hangs && !locked)
 	switch {
 	case e.Missing:
 		return membership.Condition{State: membership.Down}
 	case c.Has(membership.DatabaseHangs):
 		return membership.Condition{membership.Hung, c &^ membership.Aside}
-	case !c.Has(membership.Unheard|membership.Stale|membership.TooOld|membership.Suspended|membership.Unproven) && (!c.Has(membership.Aside) || c.Has(membership.NoLease)):
-		return membership.Condition{membership.Serving, c} // even with DiskHangs, which a greeting remembers for a few flushes
+	case !c.Has(membership.Unheard|membership.Stale|membership.TooOld|membership.Suspended|membership.Unproven) &&
+		(!c.Has(membership.Aside) || c.Has(membership.NoLease)):
+		// This holds even with DiskHangs, which a handshake still reports for a few flushes after the hang.
+		return membership.Condition{membership.Serving, c}
 	case c.Has(membership.Aside):
 		return membership.Condition{membership.Slow, c}
 	case c.Has(membership.DiskHangs):
@@ -45,8 +48,9 @@ func Evaluate(e Evidence) membership.Condition {
 	return membership.Condition{membership.Away, c}
 }
 
-// holding returns the causes that follow from r now. Whether a member serves outlasts a missed round.
-func (r *Report) holding() membership.Causes {
+// currentCauses returns the causes that follow from r now. The causes that decide whether a member serves stay valid
+// after a missed poll, until the report is too old.
+func (r *Report) currentCauses() membership.Causes {
 	const lasting = membership.Suspended | membership.Unproven | membership.Aside | membership.NoLease
 	if r == nil {
 		return membership.Unheard | membership.MissedRound

@@ -212,7 +212,8 @@ func (m Machine) OnlyLoopback(hosts ...string) bool {
 	return len(hosts) > 0
 }
 
-// Among reports whether a list has an address, or one that resolves to the same. Both are in the form host:port.
+// Among reports whether list contains address, or an entry that resolves to the same IP address and port. All are in
+// the form host:port.
 func (m Machine) Among(list []string, address string) bool {
 	if slices.Contains(list, address) {
 		return true

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestParse(t *testing.T) {
+func TestParseListNamesEntriesAndRejectsBadOnes(t *testing.T) {
 	for list, want := range map[string]string{
 		"zk1,ZK2.example.,10.0.0.3:2381": "[{zk1 zk1 2380} {zk2 zk2.example 2380} {10.0.0.3 10.0.0.3 2381}]",
 		"zk.a,zk.b, n3=[fd00::03]:1":     "[{zk.a zk.a 2380} {zk.b zk.b 2380} {n3 fd00::3 1}]",
@@ -48,7 +48,7 @@ func machine(hostname string, names map[string]string) Machine {
 	}
 }
 
-func TestFind(t *testing.T) {
+func TestFindPicksTheEntryOfThisMachine(t *testing.T) {
 	names := map[string]string{"zk1": "10.0.0.1", "zk2": "10.0.0.2", "deb": "127.0.1.1", "db.other": "10.9.9.9"}
 	for _, c := range []struct{ about, list, hostname, name, listen, want string }{
 		{"by its host name", "zk1,zk3", "ZK3", "", "", "zk3 zk3:2380"},

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// Options has the fields of the public backend.Member, which describes them.
+// Options has the fields of the public backend.Member, which documents them.
 type Options struct {
 	List                     []string
 	SecretFile, Name, Listen string
@@ -30,7 +30,7 @@ type TLS struct {
 // Alone reports whether the server has no other members, and no peer port.
 func (m Options) Alone() bool { return len(m.List) == 0 }
 
-// Check returns the reason why m cannot start, as far as that can be told without writing anything and without a
+// Check returns the reason why m cannot start, as far as that can be determined without writing anything or opening a
 // connection.
 func (m Options) Check(log zerolog.Logger) error {
 	own, err := m.Place()
@@ -46,14 +46,15 @@ func (m Options) Check(log zerolog.Logger) error {
 	return m.checkCertificate(own, time.Now())
 }
 
-// Warn logs what is questionable about a member that starts.
+// Warn logs a warning if the other members would reject the certificate of a starting member.
 func (m Options) Warn(own Place, log zerolog.Logger) {
 	if err := m.checkCertificate(own, time.Now()); err != nil {
 		log.Warn().Msg(err.Error())
 	}
 }
 
-// Place is where a member stands in its cluster.
+// Place holds a member's name and peer URLs, and those of all listed members. Cluster includes the member itself, so
+// Cluster[Name] is Advertise.
 type Place struct {
 	Name      string
 	Listen    url.URL
@@ -111,7 +112,7 @@ func (s Place) bindAddress(m Machine) string {
 	return net.JoinHostPort("0.0.0.0", port)
 }
 
-// Others are the peer URLs of the other members that were named.
+// Others returns the sorted peer URLs of the other listed members.
 func (s Place) Others() []string {
 	var urls []string
 	for name, own := range s.Cluster {
@@ -133,7 +134,7 @@ func HostsOf(urls []string) (hosts []string) {
 	return hosts
 }
 
-// Addresses returns the sorted addresses of all members that were named.
+// Addresses returns the sorted addresses of all listed members.
 func (s Place) Addresses() []string {
 	var all []string
 	for _, urls := range s.Cluster {

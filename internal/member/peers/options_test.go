@@ -15,8 +15,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
-// TestSeat: where a member stands, from what it was told.
-func TestSeat(t *testing.T) {
+func TestPlaceFollowsFromTheOptions(t *testing.T) {
 	two := []string{"n1=10.0.0.1", "n2=10.0.0.2"}
 	n2 := func(listen string) Options { return Options{Name: "n2", List: two, SecretFile: "s", Listen: listen} }
 	for name, c := range map[string]struct {
@@ -48,7 +47,7 @@ func TestSeat(t *testing.T) {
 	}
 }
 
-func TestBindAddress(t *testing.T) {
+func TestHostNameBindsAllAddressesUnlessAllAreOnLoopback(t *testing.T) {
 	names := map[string]string{"deb": "127.0.1.1", "lo": "127.0.0.2", "own": "10.0.0.1", "far": "10.0.0.2"}
 	m := Machine{Resolve: func(host string) []net.IP { return []net.IP{net.ParseIP(names[host])} }}
 	for cluster, want := range map[string]string{
@@ -68,7 +67,7 @@ func TestBindAddress(t *testing.T) {
 	}
 }
 
-func TestVerifyMember(t *testing.T) {
+func TestBadOrExpiringCredentialsAreReported(t *testing.T) {
 	dir, ca := t.TempDir(), certstest.NewAuthority(t, "ca")
 	own := ca.Issue(t, certstest.Spec{Name: "member"}).Write(t, dir, "member.pem")
 	files := TLS{CA: ca.Write(t, dir, "ca.pem"), Cert: own, Key: own}

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// Seat is a server's place among the members.
+// Seat is the input of Review: a member list, this server's entry in it, and the addresses on which the server listens.
 type Seat struct {
 	Members List
 	// Own is this server's entry, or the zero Entry if that is not known.
@@ -25,7 +25,7 @@ type Finding struct {
 	Severity Severity
 }
 
-// Severity says how sure a finding is.
+// Severity is how serious a finding is.
 type Severity int
 
 // The severities, in rising order.
@@ -44,16 +44,17 @@ func wrongIf(certain bool) Severity {
 
 // Review looks for the usual mistakes in a list of members. It resolves names, but opens no connection.
 func (s Seat) Review(m Machine) []Finding {
-	r := review{Seat: s, Machine: m.remembering(s.Members)}
-	r.usedPorts()
-	r.repeated()
-	r.sharedName()
-	r.loopback()
+	r := review{Seat: s, Machine: m.withResolved(s.Members)}
+	r.checkClientPorts()
+	r.checkDuplicates()
+	r.checkSharedName()
+	r.checkLoopback()
 	return r.findings
 }
 
-// remembering returns a Machine that has resolved all members at once, so that a slow DNS costs only one timeout.
-func (m Machine) remembering(members List) Machine {
+// withResolved returns a Machine that caches the addresses of all members. It resolves them concurrently, so that a
+// slow DNS costs only one timeout.
+func (m Machine) withResolved(members List) Machine {
 	resolved, resolve := make([][]net.IP, len(members)), m.Resolve
 	var resolving sync.WaitGroup
 	for i, e := range members {
@@ -79,8 +80,8 @@ func (r *review) add(severity Severity, format string, args ...any) {
 	r.findings = append(r.findings, Finding{Message: fmt.Sprintf(format, args...), Severity: severity})
 }
 
-// first returns the address that a listener on host gets, or nil if it gets all addresses or host does not resolve.
-func (r *review) first(host string) net.IP {
+// listenIP returns the address that a listener on host gets, or nil if it gets all addresses or host does not resolve.
+func (r *review) listenIP(host string) net.IP {
 	if host == "" {
 		return nil
 	}
@@ -100,21 +101,21 @@ func (r *review) peerPort() (net.IP, string) {
 	if isName(host) && !allHere {
 		return nil, port
 	}
-	return r.first(host), port
+	return r.listenIP(host), port
 }
 
 // isName reports whether host can mean different addresses on different machines.
 func isName(host string) bool { return host != "" && host != "localhost" && net.ParseIP(host) == nil }
 
-// usedPorts finds members on the port for clients, as in a list that is copied from hbase.zookeeper.quorum.
-func (r *review) usedPorts() {
+// checkClientPorts finds members that use the client port, as in a list that is copied from hbase.zookeeper.quorum.
+func (r *review) checkClientPorts() {
 	const advice = "members talk to each other on a port of their own, such as 2380, the default of --members"
 	peerIP, peerPort := r.peerPort()
 	for address, option := range r.Ports {
 		host, port, _ := net.SplitHostPort(address)
 		others := r.Members.matching(func(e Entry) bool { return e.Port == port })
 		if port == peerPort && port != "0" {
-			if ip := r.first(host); ip == nil || peerIP == nil || ip.Equal(peerIP) {
+			if ip := r.listenIP(host); ip == nil || peerIP == nil || ip.Equal(peerIP) {
 				r.add(NoStart, "port %s is already the port for clients (%s %s): %s", port, option, address, advice)
 			}
 		} else if len(others) > 0 && port != r.Own.Port {
@@ -124,8 +125,8 @@ func (r *review) usedPorts() {
 	}
 }
 
-// repeated finds a member that is listed under two names.
-func (r *review) repeated() {
+// checkDuplicates finds a member that is listed under two names.
+func (r *review) checkDuplicates() {
 	for i, a := range r.Members {
 		for _, b := range r.Members[:i] {
 			same := func(ip net.IP) bool { return !ip.IsLoopback() && slices.ContainsFunc(r.Resolve(b.Host), ip.Equal) }
@@ -137,9 +138,9 @@ func (r *review) repeated() {
 	}
 }
 
-// sharedName finds a name with the addresses of several machines. If the list has no other host, each of those
-// machines would found a quorum of its own.
-func (r *review) sharedName() {
+// checkSharedName finds a name with the addresses of several machines. If the list has no other host, each of those
+// machines would bootstrap a quorum of its own.
+func (r *review) checkSharedName() {
 	if !isName(r.Own.Host) {
 		return
 	}
@@ -163,18 +164,18 @@ func (r *review) sharedName() {
 // isRemote reports whether e is known to be on another machine.
 func (r *review) isRemote(e Entry) bool { return len(r.Resolve(e.Host)) > 0 && !r.Has(e.Host) }
 
-// loopback finds members on loopback in a quorum that has members on other machines.
-func (r *review) loopback() {
+// checkLoopback finds members on loopback in a quorum that has members on other machines.
+func (r *review) checkLoopback() {
 	away := r.Members.matching(func(e Entry) bool { return e.Host != r.Own.Host && r.isRemote(e) })
 	certain := len(away) > 0
-	if !certain { // a name that does not resolve is probably that of another machine
+	if !certain { // a name that does not resolve probably belongs to another machine
 		away = r.Members.matching(func(e Entry) bool { return e.Host != r.Own.Host && !r.Has(e.Host) })
 	}
 	if len(away) == 0 {
 		return
 	}
 	for _, e := range r.Members {
-		switch ip := r.first(e.Host); {
+		switch ip := r.listenIP(e.Host); {
 		case !ip.IsLoopback():
 		case !isName(e.Host):
 			r.add(wrongIf(certain), "%s is a loopback address, where %s cannot reach a member: use the same "+

@@ -24,7 +24,7 @@ const (
 	minSecretBytes = 32
 	maxSecrets     = 2
 	maxFileBytes   = 4 << 10
-	advice         = "make one with `hquorum secret`, and copy it to all members"
+	secretAdvice   = "make one with `hquorum secret`, and copy it to all members"
 )
 
 // Secrets holds the secrets of one file.
@@ -42,7 +42,7 @@ func ReadSecrets(path string) (Secrets, error) {
 	file, err := os.Open(path)
 	switch {
 	case os.IsNotExist(err):
-		return nil, fmt.Errorf("%w; %s", err, advice)
+		return nil, fmt.Errorf("%w; %s", err, secretAdvice)
 	case os.IsPermission(err):
 		return nil, fmt.Errorf("%w; give the file to the server's user (chown hquorum %s)", err, path)
 	case err != nil:
@@ -54,34 +54,35 @@ func ReadSecrets(path string) (Secrets, error) {
 		return nil, err
 	}
 	if len(content) > maxFileBytes {
-		return nil, fmt.Errorf("%s is too long: it may have %d bytes; %s", path, maxFileBytes, advice)
+		return nil, fmt.Errorf("%s is too long: it may have %d bytes; %s", path, maxFileBytes, secretAdvice)
 	}
-	secrets, err := parse(content)
+	secrets, err := parseSecrets(content)
 	if err != nil {
-		return nil, fmt.Errorf("%s %w; %s", path, err, advice)
+		return nil, fmt.Errorf("%s %w; %s", path, err, secretAdvice)
 	}
 	return secrets, nil
 }
 
-// made matches a secret that NewSecret has made.
-const made = `[A-Za-z0-9+/]{43}=`
+// generatedPattern matches a secret from NewSecret.
+const generatedPattern = `[A-Za-z0-9+/]{43}=`
 
 var (
-	// appended matches the output of NewSecret at the end of a file.
-	appended = regexp.MustCompile(made + `\r?\n?$`)
-	// remark matches a comment with several words, and a secret that has been commented out.
-	remark = regexp.MustCompile(`^(#|;|//).*\s|^#+` + made + `$`)
-	// wide matches text in UTF-16, which must not be taken for random bytes.
-	wide = regexp.MustCompile(`([ -~]\x00){16}`)
+	// appendedPattern matches the output of NewSecret at the end of a file.
+	appendedPattern = regexp.MustCompile(generatedPattern + `\r?\n?$`)
+	// commentPattern matches a comment with several words, and a secret that has been commented out.
+	commentPattern = regexp.MustCompile(`^(#|;|//).*\s|^#+` + generatedPattern + `$`)
+	// utf16Pattern matches text in UTF-16, which must not be taken for random bytes.
+	utf16Pattern = regexp.MustCompile(`([ -~]\x00){16}`)
 )
 
-// parse returns the secrets in the content of a file. Its error is the predicate of a sentence about the file.
-func parse(content []byte) (Secrets, error) {
+// parseSecrets returns the secrets in the content of a file. Its error text completes a sentence that begins with the
+// file's name.
+func parseSecrets(content []byte) (Secrets, error) {
 	text, err := input.Decode(content)
 	if err == nil && !isRaw(text) {
 		return parseText(text)
 	}
-	if err != nil && wide.Match(content) {
+	if err != nil && utf16Pattern.Match(content) {
 		return nil, errors.New("is in UTF-16 without a byte order mark: save it as UTF-8")
 	}
 	if len(content) < minSecretBytes {
@@ -94,7 +95,7 @@ func parse(content []byte) (Secrets, error) {
 		return append(secrets, whole...), nil
 	}
 	if old, next := cutAppended(content); next != nil {
-		secrets, _ := parse(old) // if that is no secret, then the file is a single one
+		secrets, _ := parseSecrets(old) // if that is no secret, then the file is a single one
 		if bare := bytes.TrimSuffix(old, []byte("\n")); len(bare) >= minSecretBytes && len(bare) < len(old) {
 			secrets = append(secrets, bare) // the line break may have been appended, too
 		}
@@ -145,7 +146,7 @@ func tooShort(secret []byte) error {
 
 // cutAppended splits content into an older secret and the output of NewSecret. next is nil if it has no such parts.
 func cutAppended(content []byte) (old, next []byte) {
-	at := appended.FindIndex(content)
+	at := appendedPattern.FindIndex(content)
 	if at == nil || at[0] < minSecretBytes {
 		return nil, nil
 	}
@@ -168,7 +169,7 @@ func isComment(line []byte) bool {
 	if bytes.ContainsFunc(line, func(r rune) bool { return r == '\n' || isControl(r) }) {
 		return false
 	}
-	return remark.Match(line) ||
+	return commentPattern.Match(line) ||
 		line[0] == '#' && utf8.Valid(line) && (len(line) < minSecretBytes || isRaw(line) || guessable(line))
 }
 
@@ -178,8 +179,9 @@ func isRaw(text []byte) bool {
 	return bytes.ContainsFunc(text, func(r rune) bool { return r > '~' || isControl(r) })
 }
 
-// WeakSecretAdvice says what to do about Weaknesses.
-const WeakSecretAdvice = "anyone who knows it can join the quorum and read everything. Change it to one that `hquorum secret` " +
+// WeakSecretAdvice is the advice to show with the result of Weaknesses.
+const WeakSecretAdvice = "" +
+	"anyone who knows it can join the quorum and read everything. Change it to one that `hquorum secret` " +
 	"has made, and let only the server's user read the file (chmod o-r)"
 
 // Weaknesses returns a phrase for each reason why strangers might know s, which was read from the file at path.
@@ -200,10 +202,10 @@ func (s Secrets) Weaknesses(path string) (all []string) {
 
 // guessable reports whether a secret consists of repetitions, sequences or words. It has no dictionary, so a secret
 // that passes may still be weak.
-func guessable(secret []byte) bool { return repeats(secret) || isProse(secret) }
+func guessable(secret []byte) bool { return isRepetitive(secret) || isProse(secret) }
 
-// repeats reports whether most bytes follow from the byte before them.
-func repeats(secret []byte) bool {
+// isRepetitive reports whether most bytes are predictable from the previous byte, as in repetitions and sequences.
+func isRepetitive(secret []byte) bool {
 	const minSurprises = 14 // 32 random hexadecimal digits have about 26
 	surprises := map[[2]byte]bool{}
 	for i := 1; i < len(secret); i++ {
@@ -214,9 +216,9 @@ func repeats(secret []byte) bool {
 	return len(surprises) < minSurprises
 }
 
-// isProse reports whether a secret has several words, or as many small letters and vowels as words have.
+// isProse reports whether a secret has several words, or as many lower-case letters and vowels as words have.
 func isProse(secret []byte) bool {
-	if bytes.ContainsFunc(secret, isControl) || appended.Match(secret) {
+	if bytes.ContainsFunc(secret, isControl) || appendedPattern.Match(secret) {
 		return false
 	}
 	var small, vowels, hex int

@@ -27,7 +27,7 @@ func read(t *testing.T, content string) (Secrets, error) {
 	return ReadSecrets(path)
 }
 
-func TestRead(t *testing.T) {
+func TestReadSecretsAcceptsUsualFilesAndQuotesNoSecret(t *testing.T) {
 	binary, made := "\x00\n\xff"+one[3:], string(NewSecret())
 	for content, want := range map[string][]string{
 		one:                                {one},
@@ -51,14 +51,15 @@ func TestRead(t *testing.T) {
 		strings.Repeat("\x001", minSecretBytes): "UTF-16 without a byte order mark",
 		strings.Repeat(one, 200):                "too long",
 	} {
-		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) ||
+			strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("Read(%.40q) = %v, want %q and nothing of the file", content, err, want)
 		}
 	}
 }
 
-// TestTrust goes through the steps of changing a secret.
-func TestTrust(t *testing.T) {
+// The files are the steps of rotating a secret.
+func TestMembersTrustEachOtherOnlyWithACommonSecret(t *testing.T) {
 	certify := func(file string) Credentials {
 		c, err := Secrets(bytes.Fields([]byte(file))).Certify("zk1", "10.0.0.1")
 		if err != nil {
@@ -105,11 +106,11 @@ func has(s Secrets, secret string) bool {
 // shared reports whether members with these two files trust each other.
 func shared(t *testing.T, a, b string) bool {
 	t.Helper()
-	ours, err := parse([]byte(a))
+	ours, err := parseSecrets([]byte(a))
 	if err != nil {
 		t.Fatalf("the file %q %v; want it to be read", a, err)
 	}
-	theirs, _ := parse([]byte(b)) // a member that cannot read its file does not start
+	theirs, _ := parseSecrets([]byte(b)) // a member that cannot read its file does not start
 	return slices.ContainsFunc(theirs, func(secret []byte) bool { return has(ours, string(secret)) })
 }
 
@@ -132,7 +133,7 @@ func TestCommentAdmitsNobody(t *testing.T) {
 			}
 		}
 	}
-	if _, err := parse([]byte("#\n" + ansible + "\n#\n")); err == nil ||
+	if _, err := parseSecrets([]byte("#\n" + ansible + "\n#\n")); err == nil ||
 		!strings.Contains(err.Error(), "only comments") {
 		t.Errorf("a file of comments gives %v; want an error that says so", err)
 	}
@@ -149,7 +150,7 @@ func TestReleasedFilesKeepTheirSecret(t *testing.T) {
 		foreign:                                 foreign,
 		"#\x01 raw\n# bytes\xff" + first + "\n": "#\x01 raw\n# bytes\xff" + first + "\n",
 	} {
-		if got, err := parse([]byte(file)); !has(got, released) {
+		if got, err := parseSecrets([]byte(file)); !has(got, released) {
 			t.Errorf("parse(%q) = %q, %v; want %q among them", file, got, err, released)
 		}
 	}
@@ -186,7 +187,7 @@ func TestEverySecretCanBeChanged(t *testing.T) {
 	}
 }
 
-func TestWeaknesses(t *testing.T) {
+func TestGuessableAndReadableSecretsAreReported(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	weaknesses := func(content string, mode os.FileMode) string {
 		if err := os.WriteFile(path, []byte(content), mode); err != nil {

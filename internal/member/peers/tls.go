@@ -99,7 +99,7 @@ func (m Options) Credentials(dataDir string, hosts []string) (transport.TLSInfo,
 	return files, nil
 }
 
-// Certificate returns the operator's own certificate, or nil.
+// Certificate returns the certificate that the operator has configured, or nil.
 func (m Options) Certificate() (*x509.Certificate, error) {
 	if m.TLS.Cert == "" {
 		return nil, nil
@@ -156,12 +156,12 @@ func (s Secrets) Certify(hosts ...string) (c Credentials, err error) {
 	if err != nil {
 		return c, err
 	}
-	signer := authority("hquorum member's signer")
-	if c.Chain, err = sign(member(hosts), key, signer, signerKey); err != nil {
+	signer := authorityTemplate("hquorum member's signer")
+	if c.Chain, err = sign(memberTemplate(hosts), key, signer, signerKey); err != nil {
 		return c, err
 	}
 	for _, secret := range s {
-		root, link, err := endorse(secret, signer, signerKey)
+		root, link, err := crossSign(secret, signer, signerKey)
 		if err != nil {
 			return c, err
 		}
@@ -172,13 +172,13 @@ func (s Secrets) Certify(hosts ...string) (c Credentials, err error) {
 	return c, err
 }
 
-// endorse returns the root certificate of a secret's CA, and the certificate that this CA issues for signer.
-func endorse(secret []byte, signer *x509.Certificate, signerKey ed25519.PrivateKey) (root, link []byte, err error) {
+// crossSign returns the root certificate of a secret's CA, and the certificate that this CA issues for signer.
+func crossSign(secret []byte, signer *x509.Certificate, signerKey ed25519.PrivateKey) (root, link []byte, err error) {
 	seed, err := hkdf.Key(sha256.New, secret, nil, "hquorum members", ed25519.SeedSize)
 	if err != nil {
 		return nil, nil, err
 	}
-	ca, key := authority("hquorum members"), ed25519.NewKeyFromSeed(seed)
+	ca, key := authorityTemplate("hquorum members"), ed25519.NewKeyFromSeed(seed)
 	if root, err = sign(ca, key, ca, key); err != nil {
 		return nil, nil, err
 	}
@@ -186,22 +186,22 @@ func endorse(secret []byte, signer *x509.Certificate, signerKey ed25519.PrivateK
 	return root, link, err
 }
 
-// timeless returns a certificate template that is valid at any time, so that a wrong clock does not matter.
-func timeless(name string) *x509.Certificate {
+// neverExpiring returns a certificate template that is valid at any time, so that a wrong clock does not matter.
+func neverExpiring(name string) *x509.Certificate {
 	return &x509.Certificate{
 		Subject:   pkix.Name{CommonName: name},
 		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
 	}
 }
 
-func authority(name string) *x509.Certificate {
-	c := timeless(name)
+func authorityTemplate(name string) *x509.Certificate {
+	c := neverExpiring(name)
 	c.IsCA, c.BasicConstraintsValid, c.KeyUsage = true, true, x509.KeyUsageCertSign
 	return c
 }
 
-func member(hosts []string) *x509.Certificate {
-	c := timeless("hquorum member")
+func memberTemplate(hosts []string) *x509.Certificate {
+	c := neverExpiring("hquorum member")
 	c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {

@@ -33,30 +33,30 @@ import (
 // Client calls other members at their peer ports.
 type Client struct {
 	http.Client
-	// From is the peer URL by which the calls name their sender.
+	// From is this member's peer URL. Every call sends it, so that the receiver knows who has reached it.
 	From   string
 	member peers.Options
 }
 
 const (
-	// CallTimeout is how long a member has to answer.
+	// CallTimeout is how long a member has to respond.
 	CallTimeout = 2 * time.Second
-	// greetingPath is the endpoint at which a server describes itself.
-	greetingPath = "/hquorum/greeting"
+	// handshakePath is the endpoint at which a server describes itself.
+	handshakePath = "/hquorum/greeting"
 	// fromHeader carries Client.From.
-	fromHeader     = "X-Hquorum-From"
-	maxAnswerBytes = 1 << 20
-	maxLineBytes   = 300
+	fromHeader       = "X-Hquorum-From"
+	maxResponseBytes = 1 << 20
+	maxLineBytes     = 300
 )
 
-// NewClient returns a client that shows the certificate of files.
+// NewClient returns a client that authenticates with the certificate in files.
 func NewClient(m peers.Options, files etcdtransport.TLSInfo) (*Client, error) {
-	carrier, err := etcdtransport.NewTransport(files, CallTimeout)
+	roundTripper, err := etcdtransport.NewTransport(files, CallTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", fault.ErrCluster, err)
 	}
-	carrier.Proxy, carrier.IdleConnTimeout = nil, AcceptTimeout/2
-	return &Client{Client: http.Client{Transport: carrier, Timeout: CallTimeout}, member: m}, nil
+	roundTripper.Proxy, roundTripper.IdleConnTimeout = nil, AcceptTimeout/2
+	return &Client{Client: http.Client{Transport: roundTripper, Timeout: CallTimeout}, member: m}, nil
 }
 
 // errStalls means that a port has accepted a connection, and has then stayed silent.
@@ -71,7 +71,7 @@ type StatusError struct {
 // Error implements error.
 func (e StatusError) Error() string { return e.text }
 
-// Call sends a request and decodes the JSON of the answer.
+// Call sends a request and decodes the JSON of the response.
 func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, into any) (http.Header, error) {
 	req, err := http.NewRequestWithContext(ctx, method, url, body)
 	if err != nil {
@@ -92,7 +92,7 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 		return nil, err
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -103,18 +103,18 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 	return resp.Header, json.Unmarshal(text, into)
 }
 
-// Greet asks the server at a peer URL who it is.
+// Greet probes the server at a peer URL, and returns its handshake or the reason for the failure.
 func (p *Client) Greet(ctx context.Context, url string) bootstrap.Reply {
 	g, began := &bootstrap.Handshake{}, time.Now()
-	_, err := p.Call(ctx, http.MethodGet, url+greetingPath, nil, g)
+	_, err := p.Call(ctx, http.MethodGet, url+handshakePath, nil, g)
 	if err != nil {
-		return bootstrap.Reply{Address: bootstrap.Address(url), Failure: p.Explain(err), Absent: absent(err),
+		return bootstrap.Reply{Address: bootstrap.Address(url), Failure: p.Explain(err), Absent: isAbsent(err),
 			Refused: errors.Is(err, syscall.ECONNREFUSED)}
 	}
 	return bootstrap.Reply{Address: bootstrap.Address(url), Handshake: g, Took: time.Since(began)}
 }
 
-// GreetAll greets several servers at once.
+// GreetAll probes several servers at once.
 func (p *Client) GreetAll(ctx context.Context, urls []string) []bootstrap.Reply {
 	replies := make([]bootstrap.Reply, len(urls))
 	var asking sync.WaitGroup
@@ -125,7 +125,7 @@ func (p *Client) GreetAll(ctx context.Context, urls []string) []bootstrap.Reply 
 	return replies
 }
 
-// Reach greets a member. The error says why it does not count as a present member of the quorum.
+// Reach probes a member. The error explains why it does not count as a present member of the quorum.
 func (p *Client) Reach(ctx context.Context, quorum string, m bootstrap.Member) (*bootstrap.Handshake, error) {
 	var r bootstrap.Reply
 	for _, url := range m.URLs {
@@ -150,13 +150,14 @@ func (p *Client) ReadDatabase(ctx context.Context, m bootstrap.Member) (err erro
 	return err
 }
 
-// absent reports that nobody is there, as opposed to a network that has yet to let this member through.
-func absent(err error) bool {
+// isAbsent reports whether err proves that no server is at the address, as opposed to a network that still blocks this
+// member.
+func isAbsent(err error) bool {
 	var unknown *net.DNSError
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &unknown) && unknown.IsNotFound
 }
 
-// Explain turns the error of a greeting into bootstrap.Reply's Failure.
+// Explain turns the error of a probe into bootstrap.Reply's Failure.
 func (p *Client) Explain(err error) string {
 	var (
 		name      x509.HostnameError

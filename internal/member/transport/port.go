@@ -34,7 +34,7 @@ type Port struct {
 	listener net.Listener
 	protocol []byte
 	timeout  time.Duration // for Plain and TLS
-	open     connections   // only accept uses it
+	open     connections   // owned by the accept goroutine
 	ctx      context.Context
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
@@ -46,7 +46,8 @@ func listen(address, relayProtocol string) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	return start(&Port{Plain: newListener(l.Addr()), TLS: newListener(l.Addr()), timeout: AcceptTimeout}, l, relayProtocol), nil
+	p := &Port{Plain: newListener(l.Addr()), TLS: newListener(l.Addr()), timeout: AcceptTimeout}
+	return start(p, l, relayProtocol), nil
 }
 
 // Split divides the connections of l between two listeners: Relay accepts those that ask for protocol, and TLS all
@@ -78,7 +79,7 @@ func (p *Port) accept() {
 
 func (p *Port) route(c net.Conn) {
 	defer context.AfterFunc(p.ctx, func() { _ = c.Close() })()
-	peeked := &conn{Conn: c, timeout: AcceptTimeout}
+	peeked := &peekedConn{Conn: c, timeout: AcceptTimeout}
 	r := bufio.NewReaderSize(peeked, maxHelloBytes)
 	to := p.choose(r)
 	first, _ := r.Peek(r.Buffered()) // cannot fail
@@ -164,14 +165,14 @@ func (l *Listener) Close() error {
 // Addr implements net.Listener.
 func (l *Listener) Addr() net.Addr { return l.address }
 
-// conn is a connection whose first bytes have been read already.
-type conn struct {
+// peekedConn is a connection whose first bytes have been read already.
+type peekedConn struct {
 	net.Conn
 	first   []byte
 	timeout time.Duration // for each read and write; 0 means none
 }
 
-func (c *conn) Read(b []byte) (int, error) {
+func (c *peekedConn) Read(b []byte) (int, error) {
 	if len(c.first) > 0 {
 		n := copy(b, c.first)
 		c.first = c.first[n:]
@@ -185,7 +186,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-func (c *conn) Write(b []byte) (int, error) {
+func (c *peekedConn) Write(b []byte) (int, error) {
 	if c.timeout > 0 {
 		if err := c.SetWriteDeadline(time.Now().Add(c.timeout)); err != nil {
 			return 0, err

@@ -8,14 +8,15 @@ import (
 	"testing"
 )
 
-func TestRoutes(t *testing.T) {
+func TestPortRoutesConnectionsByTheirFirstBytes(t *testing.T) {
 	p, err := listen("127.0.0.1:0", "relay/")
 	if err != nil {
 		t.Fatal(err)
 	}
 	hello := func(protocol string) func(net.Conn) {
 		return func(c net.Conn) {
-			_ = tls.Client(c, &tls.Config{ServerName: "relay", NextProtos: []string{protocol}}).HandshakeContext(t.Context())
+			config := &tls.Config{ServerName: "relay", NextProtos: []string{protocol}}
+			_ = tls.Client(c, config).HandshakeContext(t.Context())
 		}
 	}
 	for name, c := range map[string]struct {

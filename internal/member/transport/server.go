@@ -40,27 +40,33 @@ type ServerConfig struct {
 	Member peers.Options
 	Place  peers.Place
 	TLS    etcdtransport.TLSInfo
-	// Greeting returns the server's current greeting.
+	// Greeting returns the server's current handshake.
 	Greeting func() *bootstrap.Handshake
 }
 
 // Server serves a member's peer port.
 type Server struct {
+	// NewServer sets these fields, and they never change.
 	config  ServerConfig
 	port    *Port
 	members *relay.Members
 	http    *http.Server
 	serving sync.WaitGroup
 
-	etcd atomic.Pointer[Etcd] // nil while etcd is not running
+	// etcd is what Attach has last set. While it is nil, only probes succeed.
+	etcd atomic.Pointer[Etcd]
 
-	mu         sync.Mutex
-	callers    map[string]time.Time // by peer URL: when an etcd of another quorum last called this server
-	reachedBy  map[string]bool      // the addresses of all servers that have called
-	plainConns map[net.Conn]bool    // the connections without TLS
+	mu sync.Mutex // guards the maps below
+	// callers has, by peer URL, when an etcd that is not in this server's quorum last called. It has at most maxCallers
+	// entries, and only CallersSince removes them.
+	callers map[string]time.Time
+	// reachedBy has the addresses of the first maxCallers servers that have called. It never shrinks.
+	reachedBy map[string]bool
+	// plainConns has the open connections without TLS.
+	plainConns map[net.Conn]bool
 }
 
-// Etcd answers all requests other than greetings while a member's etcd runs.
+// Etcd handles all requests other than probes while a member's etcd runs.
 type Etcd struct {
 	http.Handler
 	Quorum string
@@ -98,7 +104,7 @@ func (s *Server) Relay() net.Listener {
 
 // Tighten closes the connections without TLS as soon as the member no longer accepts them.
 func (s *Server) Tighten() {
-	if !s.takesPlain() {
+	if !s.acceptsPlain() {
 		s.closePlain()
 	}
 }
@@ -106,9 +112,9 @@ func (s *Server) Tighten() {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch e := s.etcd.Load(); {
-	case r.TLS == nil && !s.takesPlain():
+	case r.TLS == nil && !s.acceptsPlain():
 		http.Error(w, "this peer port requires TLS", http.StatusUpgradeRequired)
-	case r.URL.Path == greetingPath:
+	case r.URL.Path == handshakePath:
 		s.noteReached(r.Header.Get(fromHeader))
 		_ = json.NewEncoder(w).Encode(s.config.Greeting()) // the caller may have gone
 	case e == nil:
@@ -202,9 +208,9 @@ func (s *Server) relayMembers() (*relay.Members, error) {
 	}, nil
 }
 
-// takesPlain reports whether the port accepts connections without TLS. It does so only until all members of an
+// acceptsPlain reports whether the port accepts connections without TLS. It does so only until all members of an
 // unencrypted quorum have the secret.
-func (s *Server) takesPlain() bool { return s.config.Greeting().TakesPlain() }
+func (s *Server) acceptsPlain() bool { return s.config.Greeting().TakesPlain() }
 
 func (s *Server) track(c net.Conn, state http.ConnState) {
 	if _, encrypted := c.(*tls.Conn); encrypted {

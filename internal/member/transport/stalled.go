@@ -7,9 +7,9 @@ import (
 
 // track remembers a new connection, and resets the stalled ones from the same host.
 //
-// During a network outage TCP doubles its pauses, so it can notice the repair minutes late, and etcd does not time its
-// streams out. A new connection proves that the network works again. The reset therefore reaches the other member,
-// which dials again at once. A timeout during the outage would close only this end.
+// During a network outage TCP doubles its retransmission timeout, so it can notice the repair minutes late, and etcd
+// does not time its streams out. A new connection proves that the network works again. The reset therefore reaches the
+// other member, which dials again at once. A timeout during the outage would close only this end.
 func (p *Port) track(c net.Conn) {
 	fresh, ok := c.(*net.TCPConn)
 	if !ok {
@@ -34,7 +34,7 @@ func (p *Port) track(c net.Conn) {
 const (
 	// stalledBackoff is the number of retransmissions in a row after which TCP pauses for more than a second.
 	stalledBackoff = 3
-	// maxTracked bounds the work for each new connection. A member has about ten from each other one.
+	// maxTracked bounds the work for each new connection. A member has about ten connections from each other member.
 	maxTracked = 256
 )
 
