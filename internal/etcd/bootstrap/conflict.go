@@ -6,8 +6,10 @@ import (
 	"strings"
 )
 
-// rivals returns the replies of servers that have the data of another quorum.
-func rivals(self *Handshake, others []Reply) []Reply {
+// This file handles servers that have the data of different quorums, and explains why a member has no leader.
+
+// otherQuorums returns the replies of servers that have the data of another quorum.
+func otherQuorums(self *Handshake, others []Reply) []Reply {
 	return filter(others, func(r Reply) bool { return r.HasData() && r.Token == "" && r.Quorum != self.Quorum })
 }
 
@@ -40,8 +42,8 @@ func Yield(self *Handshake, others []Reply) string {
 
 // Foreign returns a message about the servers that have the data of another quorum, or "" if there are none.
 func Foreign(self *Handshake, others []Reply) string {
-	if found := rivals(self, others); len(found) > 0 {
-		return split(append(found, Reply{Address: self.Own(), Handshake: self}))
+	if found := otherQuorums(self, others); len(found) > 0 {
+		return describeSplit(append(found, Reply{Address: self.Own(), Handshake: self}))
 	}
 	return ""
 }
@@ -60,7 +62,8 @@ func Leaderless(self *Handshake, others []Reply) (reason string, noMajority bool
 			"survive` on the one that stopped last, and move the data directories of the others aside",
 			names(moved)), false
 	}
-	if forked := filter(kin(self, others), func(r Reply) bool { return self.Past.Forks(r.Past) }); len(forked) > 0 {
+	forked := filter(sameQuorum(self, others), func(r Reply) bool { return self.Past.Forks(r.Past) })
+	if len(forked) > 0 {
 		return fmt.Sprintf("the quorum needs %d members with the same past, but the data of %s contradicts this "+
 			"member's, because a disk was rolled back; start the other members, or stop all of them and run `hquorum "+
 			"member survive` on the one whose data you want", self.Voters()/2+1, names(forked)), true
@@ -85,8 +88,8 @@ func Leaderless(self *Handshake, others []Reply) (reason string, noMajority bool
 		self.Voters()/2+1, self.Voters(), describe(missing), advice), true
 }
 
-// quorums returns the distinct quorum identities of holders, in order of appearance.
-func quorums(holders []Reply) (all []string) {
+// quorumIDs returns the distinct quorum identities of holders, in order of appearance.
+func quorumIDs(holders []Reply) (all []string) {
 	for _, r := range holders {
 		if !slices.Contains(all, r.Quorum) {
 			all = append(all, r.Quorum)
@@ -95,11 +98,11 @@ func quorums(holders []Reply) (all []string) {
 	return all
 }
 
-// split returns the message for servers that have the data of different quorums.
-func split(holders []Reply) string {
+// describeSplit returns the message for servers that have the data of different quorums.
+func describeSplit(holders []Reply) string {
 	slices.SortFunc(holders, func(a, b Reply) int { return strings.Compare(a.Address, b.Address) })
 	var groups []string
-	for _, quorum := range quorums(holders) {
+	for _, quorum := range quorumIDs(holders) {
 		groups = append(groups, names(filter(holders, func(r Reply) bool { return r.Quorum == quorum })))
 	}
 	return fmt.Sprintf("the servers have the data of %d separate quorums (%s): keep the one that HBase uses, and on "+

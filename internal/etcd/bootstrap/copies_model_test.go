@@ -35,21 +35,21 @@ func (d disk) within(other disk) bool {
 
 type host struct {
 	disk
-	up, runs, begun bool
-	leader          *host // nil unless it serves
-	waited          int   // rounds out of turn
-	deluded         int   // for so many more steps, it believes in a leader that is gone
-	flush           time.Duration
-	hung            *Handshake // what it keeps saying while it hangs; it then takes no step, and no part in raft
-	old             bool       // it runs release 1.6.0, which tells of its disk, but takes nobody for hung
+	up, runs, begun  bool
+	leader           *host // nil unless it serves
+	waited           int   // rounds out of turn
+	staleLeaderSteps int   // the number of further steps for which it names a leader that is gone
+	flush            time.Duration
+	hung             *Handshake // its handshake while it hangs; it then takes no step, and no part in raft
+	old              bool       // it runs release 1.6.0, which reports its disk, but regards nobody as hung
 }
 
-// decisions are those of package founding, or planted bugs.
+// decisions are those of package bootstrap, or planted bugs.
 type decisions struct {
-	judge   func(*Handshake, []Reply) Standing
-	turn    func(*Handshake, []Reply) string
-	mayTalk func(a, b *Handshake) bool
-	strayed func(*Handshake, Among) string
+	evaluate func(*Handshake, []Reply) Standing
+	turn     func(*Handshake, []Reply) string
+	mayTalk  func(a, b *Handshake) bool
+	strayed  func(*Handshake, Among) string
 }
 
 type site struct {
@@ -75,14 +75,14 @@ func newSite(d decisions, seed uint64, single bool) *site {
 	return s
 }
 
-func (s *site) greeting(i int) *Handshake {
+func (s *site) handshake(i int) *Handshake {
 	h := &s.hosts[i]
 	if h.hung != nil {
 		return new(*h.hung)
 	}
 	g := &Handshake{
 		Name: addresses[i], URL: urls[i], List: addresses[:3], Process: addresses[i], Runs: h.runs,
-		Serves: h.leader != nil || h.deluded > 0, Written: time.Unix(1, 0), Flush: h.flush,
+		Serves: h.leader != nil || h.staleLeaderSteps > 0, Written: time.Unix(1, 0), Flush: h.flush,
 	}
 	if i >= 3 {
 		g.List = addresses[3:]
@@ -95,12 +95,12 @@ func (s *site) greeting(i int) *Handshake {
 	return g
 }
 
-// greet greets the listed servers, and the members that the data remembers.
-func (s *site) greet(self *Handshake) (others []Reply) {
+// probe probes the listed servers, and the members that the data remembers.
+func (s *site) probe(self *Handshake) (others []Reply) {
 	for i, address := range addresses {
 		if address != self.Own() && (slices.Contains(self.List, address) || self.memberAt(address) != nil) {
 			if others = append(others, Reply{Address: address}); s.hosts[i].up {
-				others[len(others)-1].Handshake = s.greeting(i)
+				others[len(others)-1].Handshake = s.handshake(i)
 			}
 		}
 	}
@@ -114,7 +114,7 @@ func (s *site) greet(self *Handshake) (others []Reply) {
 
 // hang lets a running host wait for its disk or its database until it is stopped.
 func (s *site) hang(i int) {
-	h, g := &s.hosts[i], s.greeting(i)
+	h, g := &s.hosts[i], s.handshake(i)
 	if h.old || s.random.IntN(2) == 0 {
 		g.Flush = time.Minute
 	} else {
@@ -144,7 +144,7 @@ func (s *site) survive(i int) {
 // works reports whether a host other than h serves, or believes so without hanging.
 func (s *site) works(h *host) bool {
 	for i := range s.hosts {
-		if other := &s.hosts[i]; other != h && (other.leader != nil || other.deluded > 0) {
+		if other := &s.hosts[i]; other != h && (other.leader != nil || other.staleLeaderSteps > 0) {
 			return true
 		}
 	}
@@ -194,19 +194,19 @@ func (s *site) votes(h *host, yes func(int) bool) bool {
 
 // talk reports whether raft connects two hosts. etcd calls the addresses in its data, and refuses removed members.
 func (s *site) talk(i, j int) bool {
-	a, b := s.greeting(i), s.greeting(j)
-	known := a.hasMember(b.ID) && !slices.Contains(b.Removed, a.ID) && (a.seats(b) || b.seats(a))
+	a, b := s.handshake(i), s.handshake(j)
+	known := a.hasMember(b.ID) && !slices.Contains(b.Removed, a.ID) && (a.knowsAddressOf(b) || b.knowsAddressOf(a))
 	return i == j || s.hosts[i].runs && s.hosts[j].runs && a.ID != b.ID && known && s.mayTalk(a, b)
 }
 
 // step lets host i take its next step.
 func (s *site) step(i int) {
 	h := &s.hosts[i]
-	if h.deluded = max(0, h.deluded-1); !h.up || h.deluded > 0 || h.hung != nil {
+	if h.staleLeaderSteps = max(0, h.staleLeaderSteps-1); !h.up || h.staleLeaderSteps > 0 || h.hung != nil {
 		return
 	}
-	self := s.greeting(i)
-	switch others := s.greet(self); {
+	self := s.handshake(i)
+	switch others := s.probe(self); {
 	case h.retired != nil:
 		if Replaceable(self, others, *h.retired) == "" {
 			if h.disk = (disk{}); !h.old && !s.works(h) {
@@ -216,10 +216,10 @@ func (s *site) step(i int) {
 	case h.id == "":
 		s.join(i, self, others)
 	case !h.runs && s.strayed(self, slices.Contains[[]string]) != "":
-	case h.runs && !h.begun && self.Voters() == 1 && s.random.IntN(2) == 0: // faster than a round of greetings
+	case h.runs && !h.begun && self.Voters() == 1 && s.random.IntN(2) == 0: // faster than a round of probes
 		s.findLeader(i)
 		s.serve(h, self)
-	case !s.stands(h, self, others):
+	case !s.mayRun(h, self, others):
 		s.stop(h)
 	case !h.runs:
 		h.runs = true
@@ -230,9 +230,9 @@ func (s *site) step(i int) {
 	}
 }
 
-func (s *site) stands(h *host, self *Handshake, others []Reply) bool {
-	standing := s.judge(self, others)
-	if h.retired = standing.Retire; h.retired != nil && h.retired.Lost == nil {
+func (s *site) mayRun(h *host, self *Handshake, others []Reply) bool {
+	state := s.evaluate(self, others)
+	if h.retired = state.Retire; h.retired != nil && h.retired.Lost == nil {
 		for j := range 3 {
 			if l := &s.hosts[j]; l.leader == l && l.begun && !h.within(l.disk) && !l.within(h.disk) && s.lacks(l, h) {
 				s.violation = "a lost write goes unreported"
@@ -242,12 +242,12 @@ func (s *site) stands(h *host, self *Handshake, others []Reply) bool {
 	if h.retired != nil && !h.old && !s.works(h) {
 		s.violation = "a hung member is a witness"
 	}
-	const patience = 40
-	if standing == (Standing{}) && s.turn(self, others) != "" && h.waited < patience {
+	const maxWaits = 40
+	if state == (Standing{}) && s.turn(self, others) != "" && h.waited < maxWaits {
 		h.waited++
 		return false
 	}
-	return standing == Standing{}
+	return state == Standing{}
 }
 
 func (s *site) lacks(leader, h *host) bool {
@@ -309,7 +309,7 @@ func (s *site) serve(h *host, self *Handshake) {
 func (s *site) join(i int, self *Handshake, others []Reply) {
 	for _, r := range filter(others, func(r Reply) bool { return r.Handshake != nil && r.Serves }) {
 		sponsor := &s.hosts[slices.Index(addresses, r.Address)]
-		former, refusal := Admit(r.Handshake, self, s.greet(r.Handshake), slices.Contains[[]string])
+		former, refusal := Admit(r.Handshake, self, s.probe(r.Handshake), slices.Contains[[]string])
 		if former != nil && former.ID == sponsor.id {
 			s.violation = "a member removes itself"
 		}

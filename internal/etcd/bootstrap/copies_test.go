@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-var actualDecisions = decisions{judge: Judge, turn: Turn, mayTalk: MayTalk, strayed: Strayed}
+var actualDecisions = decisions{evaluate: Judge, turn: Turn, mayTalk: MayTalk, strayed: Strayed}
 
 // tryCopies returns the first promise that a run of the model breaks, or "".
 func tryCopies(d decisions, seeds uint64) string {
 	for seed := range seeds {
-		stories := []func(decisions, uint64) string{
+		scenarios := []func(decisions, uint64) string{
 			randomFaults, clonedServer, twoRestored, runningThird, lateThird, randomHangs,
 		}
 		if seed < 8 { // once for each mix of releases
-			stories = append(stories, twoHang, twoAreSlow)
+			scenarios = append(scenarios, twoHang, twoAreSlow)
 		}
-		for _, story := range stories {
-			if violation := story(d, seed); violation != "" {
+		for _, scenario := range scenarios {
+			if violation := scenario(d, seed); violation != "" {
 				return fmt.Sprintf("seed %d: %s", seed, violation)
 			}
 		}
@@ -53,7 +53,7 @@ func twoHang(d decisions, seed uint64) string {
 	s := newMixedSite(d, seed&^1)
 	s.run(150, 0)
 	survivor, data := &s.hosts[0], s.hosts[0].disk
-	first, second := s.greeting(1), s.greeting(2)
+	first, second := s.handshake(1), s.handshake(2)
 	s.hang(1)
 	s.hang(2)
 	s.hosts[1].hung.Serves, s.hosts[2].hung.Serves = first.Serves, second.Serves // they began to hang together
@@ -91,13 +91,13 @@ func recovers(s *site) string {
 		s.hosts[i].up, s.hosts[i].hung = s.hosts[i].up || i < 3, nil
 	}
 	usable := func(a, b int) bool {
-		x, y := s.greeting(a), s.greeting(b)
+		x, y := s.handshake(a), s.handshake(b)
 		for i := range 3 {
-			if removed := s.greeting(i).Removed; slices.Contains(removed, x.ID) || slices.Contains(removed, y.ID) {
+			if removed := s.handshake(i).Removed; slices.Contains(removed, x.ID) || slices.Contains(removed, y.ID) {
 				return false
 			}
 		}
-		return x.Quorum != "" && x.Seated() && y.Seated() && x.seats(y) && y.seats(x) &&
+		return x.Quorum != "" && x.Seated() && y.Seated() && x.knowsAddressOf(y) && y.knowsAddressOf(x) &&
 			s.hosts[a].within(s.hosts[b].disk)
 	}
 	expected := usable(0, 1) || usable(1, 0) || usable(0, 2) || usable(2, 0) || usable(1, 2) || usable(2, 1)
@@ -158,7 +158,7 @@ func twoRestored(d decisions, seed uint64) string {
 func runningThird(d decisions, seed uint64) string {
 	s := restoreTwo(d, seed)
 	newest, late := s.hosts[0].disk, &s.hosts[1+seed%2]
-	s.hosts[0].runs, s.hosts[0].deluded, late.up = true, s.random.IntN(10), false
+	s.hosts[0].runs, s.hosts[0].staleLeaderSteps, late.up = true, s.random.IntN(10), false
 	s.run(s.random.IntN(10), 0)
 	late.up = true
 	if s.run(200, 0); s.violation != "" || !newest.within(late.disk) {
@@ -173,7 +173,7 @@ func lateThird(d decisions, seed uint64) string {
 	s.hosts[0].up = false
 	s.run(s.random.IntN(60), 0)
 	s.hosts[0].up, s.hosts[0].runs = true, seed%2 == 0
-	if s.hosts[0].runs { // raft is faster than a round of greetings
+	if s.hosts[0].runs { // raft is faster than a round of probes
 		s.findLeader(0)
 	}
 	if s.run(200, 0); s.violation == "" && !s.whole() {
@@ -182,7 +182,7 @@ func lateThird(d decisions, seed uint64) string {
 	return s.violation
 }
 
-func TestCopies(t *testing.T) {
+func TestCopiedAndRestoredDisksBreakNoPromise(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(150)
 	if testing.Short() {
@@ -193,15 +193,15 @@ func TestCopies(t *testing.T) {
 	}
 }
 
-// TestPlantedBugsWithCopies shows that the model notices when one of the rules is missing.
-func TestPlantedBugsWithCopies(t *testing.T) {
+// The model must notice when one of the rules is missing.
+func TestModelOfCopiesFindsPlantedBugs(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs the model many times")
 	}
-	judging := func(change func(self *Handshake, others []Reply, s *Standing)) func(*decisions) {
+	evaluating := func(change func(self *Handshake, others []Reply, s *Standing)) func(*decisions) {
 		return func(d *decisions) {
-			d.judge = func(self *Handshake, others []Reply) Standing {
+			d.evaluate = func(self *Handshake, others []Reply) Standing {
 				s := Judge(self, others)
 				change(self, others, &s)
 				return s
@@ -220,24 +220,24 @@ func TestPlantedBugsWithCopies(t *testing.T) {
 				return ""
 			}
 		},
-		"two trees are served": judging(func(self *Handshake, others []Reply, s *Standing) {
+		"two trees are served": evaluating(func(self *Handshake, others []Reply, s *Standing) {
 			*s = Judge(self, filter(others, func(r Reply) bool { return r.Handshake == nil || r.ID != self.ID }))
 		}),
-		"a hung member is a witness": judging(func(self *Handshake, others []Reply, s *Standing) {
+		"a hung member is a witness": evaluating(func(self *Handshake, others []Reply, s *Standing) {
 			for _, r := range filter(others, hangs) {
 				r.Flush, r.Locked = 0, 0
 			}
 			*s = Judge(self, others)
 		}),
-		"does not wait for a member that hangs": judging(func(self *Handshake, others []Reply, s *Standing) {
+		"does not wait for a member that hangs": evaluating(func(self *Handshake, others []Reply, s *Standing) {
 			*s = Judge(self, filter(others, func(r Reply) bool { return !hangs(r) }))
 		}),
-		"goes unreported": judging(func(_ *Handshake, _ []Reply, s *Standing) {
+		"goes unreported": evaluating(func(_ *Handshake, _ []Reply, s *Standing) {
 			if s.Retire != nil {
 				s.Retire = &Retirement{Reason: s.Retire.Reason, Removed: s.Retire.Removed}
 			}
 		}),
-		"does not come back": judging(func(_ *Handshake, _ []Reply, s *Standing) {
+		"does not come back": evaluating(func(_ *Handshake, _ []Reply, s *Standing) {
 			if s.Retire != nil && strings.Contains(s.Retire.Reason, "back in time") {
 				s.Retire = nil
 			}
@@ -256,7 +256,7 @@ func (p *Past) after(id string) *Past {
 	return DecodePast(p.Next(Generation{ID: id, Time: time.Unix(p.Revision, 0)}), p.Revision+1, p.Revision+10)
 }
 
-func TestForks(t *testing.T) {
+func TestPastsForkOnlyIfTheyContradictEachOther(t *testing.T) {
 	old := (&Past{Revision: 1}).after("a")
 	further := &Past{Generations: old.Generations, Revision: old.Revision + 1}
 	long := old
@@ -339,7 +339,7 @@ func TestThirdServerWaitsForClones(t *testing.T) {
 	}
 }
 
-func TestAdmit(t *testing.T) {
+func TestAdmitAcceptsOnlyListedServersAndReplacements(t *testing.T) {
 	listing := func(i int, list ...int) *Handshake {
 		return server(i, "").with(func(g *Handshake) {
 			g.List = nil

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// server returns the greeting of the i-th of three servers. If quorum is set, the server has data, and voters lists
+// server returns the handshake of the i-th of three servers. If quorum is set, the server has data, and voters lists
 // that quorum's voters.
 func server(i int, quorum string, voters ...int) *Handshake {
 	g := &Handshake{Name: addresses[i][:1], URL: urls[i], ID: addresses[i], List: addresses[:3], Quorum: quorum}
@@ -23,26 +23,28 @@ func (g *Handshake) with(change func(*Handshake)) *Handshake {
 
 func serves(g *Handshake) { g.Serves = true }
 
-// replies returns the replies of the second and third server. A nil greeting means no answer.
-func replies(greetings ...*Handshake) (all []Reply) {
-	for i, g := range greetings {
+// replies returns the replies of the second and third server. A nil handshake means no answer.
+func replies(handshakes ...*Handshake) (all []Reply) {
+	for i, g := range handshakes {
 		all = append(all, Reply{Address: addresses[i+1], Handshake: g, Failure: "does not answer"})
 	}
 	return all
 }
 
-func TestEmptyServerSaysWhy(t *testing.T) {
+func TestEmptyServerReportsWhyItWaits(t *testing.T) {
 	typo := func(g *Handshake) { g.List = []string{"a:1", "b:1", "x:1"} }
 	for _, c := range []struct {
 		self, b, c *Handshake
 		action     Action
 		want       string
 	}{
-		{server(0, ""), server(1, ""), nil, Wait, "all 3 members must meet to found the quorum, but c:1 does not answer"},
+		{server(0, ""), server(1, ""), nil, Wait,
+			"all 3 members must meet to found the quorum, but c:1 does not answer"},
 		{server(0, ""), server(1, "").with(typo), server(2, ""), Wait, "b lists a:1,b:1,x:1 in --members"},
 		{server(0, ""), server(2, ""), server(2, ""), Wait, "answers at b:1, but identifies itself as c:1"},
 		{server(0, ""), server(1, "q", 0, 1, 2), server(2, ""), Wait, "run `hquorum member survive` on b"},
-		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait, "2 separate quorums (b; c)"},
+		{server(0, ""), server(1, "q", 1).with(serves), server(2, "r", 2).with(serves), Wait,
+			"2 separate quorums (b; c)"},
 		{server(0, ""), server(1, "").with(func(g *Handshake) { g.Former = true }), server(2, ""), Wait, "b had data"},
 	} {
 		if got := ForEmpty(c.self, replies(c.b, c.c)); got.Action != c.action || !strings.Contains(got.Reason, c.want) {
@@ -51,7 +53,7 @@ func TestEmptyServerSaysWhy(t *testing.T) {
 	}
 }
 
-func TestMemberSaysWhy(t *testing.T) {
+func TestMemberReportsWhyItDoesNotServe(t *testing.T) {
 	whole := func(i int) *Handshake { return server(i, "q", 0, 1, 2) }
 	replaceable := func(self *Handshake, others []Reply) string { return Replaceable(self, others, Retirement{}) }
 	renumbered := func(g *Handshake) {
@@ -60,7 +62,7 @@ func TestMemberSaysWhy(t *testing.T) {
 		}
 	}
 	for i, c := range []struct {
-		judge      func(*Handshake, []Reply) string
+		evaluate   func(*Handshake, []Reply) string
 		self, b, c *Handshake
 		want       string // "": no reason
 	}{
@@ -74,14 +76,15 @@ func TestMemberSaysWhy(t *testing.T) {
 		{replaceable, server(0, ""), whole(1).with(serves), whole(2).with(serves), ""},
 		{replaceable, server(0, ""), whole(1).with(serves), nil, "but b serves, and c:1 does not answer"},
 	} {
-		if got := c.judge(c.self, replies(c.b, c.c)); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		if got := c.evaluate(c.self, replies(c.b, c.c)); !strings.Contains(got, c.want) ||
+			(got == "") != (c.want == "") {
 			t.Errorf("case %d: got %q, want %q", i, got, c.want)
 		}
 	}
 }
 
-// A learner names its last leader for ever, even when all voters are gone.
-func TestLearnerIsNoWitness(t *testing.T) {
+// A learner names its last leader forever, even when all voters are gone.
+func TestLearnerDoesNotProveThatTheQuorumServes(t *testing.T) {
 	learner := server(1, "q", 0, 1, 2).with(serves)
 	learner.Members[1].Learner = true
 	if got := ForEmpty(server(0, ""), replies(learner, nil)); !strings.Contains(got.Reason, "has no leader") {
@@ -108,7 +111,7 @@ func whyLeaderless(self *Handshake, others []Reply) string {
 	return reason
 }
 
-// Nobody may act on the word of a hung member, nor on its absence.
+// Nobody may act on the handshake of a hung member, nor on its absence.
 func TestOthersWaitForHungMembers(t *testing.T) {
 	hung := func(i int) *Handshake {
 		return server(i, "q", 0, 1, 2).with(serves).with(func(g *Handshake) { g.Flush = time.Minute })
@@ -132,7 +135,7 @@ func TestOthersWaitForHungMembers(t *testing.T) {
 	}
 }
 
-// trio returns the greeting of member a, in a quorum whose members have these schemes.
+// trio returns the handshake of member a, in a quorum whose members have these schemes.
 func trio(a, b string) *Handshake {
 	return &Handshake{ID: "a", URL: "https://a:1", Quorum: "q", Members: []Member{
 		{ID: "a", URLs: []string{a + "://a:1"}}, {ID: "b", URLs: []string{b + "://b:1"}},
@@ -146,33 +149,35 @@ func TestNoOtherMemberOpensThePort(t *testing.T) {
 	}
 }
 
-func TestWhatTheOthersSayOfTheLeaderAndTheirDisks(t *testing.T) {
+func TestLeadershipAndQuorumFlushNeedAnAgreeingMajority(t *testing.T) {
 	const ms, s = time.Millisecond, time.Second
 	members := []Member{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "learner", Learner: true}}
-	says := func(id, leader string, flush time.Duration) Reply {
+	reply := func(id, leader string, flush time.Duration) Reply {
 		return Reply{Handshake: &Handshake{ID: id, Quorum: "q", Members: members, Leader: leader, Flush: flush}}
 	}
-	foreign, locked := says("b", "a", s), says("b", "b", ms)
+	foreign, locked := reply("b", "a", s), reply("b", "b", ms)
 	foreign.Quorum, locked.Locked = "other", 3*s
 	for name, c := range map[string]struct {
 		all       []Reply // the first is a itself
 		unopposed bool
 		flush     time.Duration
 	}{
-		"all are slow":          {[]Reply{says("a", "a", s), says("b", "a", 2*s), says("c", "a", 3*s)}, true, 2 * s},
-		"one is silent":         {[]Reply{says("a", "a", s), {}, says("c", "a", 3*s)}, true, 3 * s},
-		"a follower hangs":      {[]Reply{says("a", "a", s), says("b", "a", s), says("c", "a", 20*s)}, true, s},
-		"the leader is slow":    {[]Reply{says("a", "b", ms), says("b", "b", 2*s), says("c", "b", ms)}, false, 2 * s},
-		"it alone is slow":      {[]Reply{says("a", "b", 2*s), says("b", "b", ms), says("c", "b", ms)}, false, 2 * s},
-		"an election":           {[]Reply{says("a", "", s), says("b", "", s), says("c", "", s)}, false, s},
-		"cut off":               {[]Reply{says("a", "a", s), {}, {}}, false, 0},
-		"cut from the leader":   {[]Reply{says("a", "", s), {}, says("c", "b", s)}, false, 0},
-		"deposed":               {[]Reply{says("a", "a", s), says("b", "b", s), says("c", "b", s)}, false, 0},
-		"the others vote":       {[]Reply{says("a", "a", s), says("b", "", s), says("c", "", s)}, false, 0},
-		"only a learner agrees": {[]Reply{says("a", "a", s), says("learner", "a", s)}, false, 0},
-		"it has greeted itself": {[]Reply{says("a", "a", s), says("a", "a", s)}, false, 0},
-		"another quorum agrees": {[]Reply{says("a", "a", s), foreign}, false, 0},
-		"the leader is locked":  {[]Reply{says("a", "b", s), locked, says("c", "b", s)}, false, 0},
+		"all are slow":     {[]Reply{reply("a", "a", s), reply("b", "a", 2*s), reply("c", "a", 3*s)}, true, 2 * s},
+		"one is silent":    {[]Reply{reply("a", "a", s), {}, reply("c", "a", 3*s)}, true, 3 * s},
+		"a follower hangs": {[]Reply{reply("a", "a", s), reply("b", "a", s), reply("c", "a", 20*s)}, true, s},
+		"the leader is slow": {[]Reply{reply("a", "b", ms), reply("b", "b", 2*s), reply("c", "b", ms)}, false,
+			2 * s},
+		"it alone is slow": {[]Reply{reply("a", "b", 2*s), reply("b", "b", ms), reply("c", "b", ms)}, false,
+			2 * s},
+		"an election":           {[]Reply{reply("a", "", s), reply("b", "", s), reply("c", "", s)}, false, s},
+		"cut off":               {[]Reply{reply("a", "a", s), {}, {}}, false, 0},
+		"cut from the leader":   {[]Reply{reply("a", "", s), {}, reply("c", "b", s)}, false, 0},
+		"deposed":               {[]Reply{reply("a", "a", s), reply("b", "b", s), reply("c", "b", s)}, false, 0},
+		"the others vote":       {[]Reply{reply("a", "a", s), reply("b", "", s), reply("c", "", s)}, false, 0},
+		"only a learner agrees": {[]Reply{reply("a", "a", s), reply("learner", "a", s)}, false, 0},
+		"it has greeted itself": {[]Reply{reply("a", "a", s), reply("a", "a", s)}, false, 0},
+		"another quorum agrees": {[]Reply{reply("a", "a", s), foreign}, false, 0},
+		"the leader is locked":  {[]Reply{reply("a", "b", s), locked, reply("c", "b", s)}, false, 0},
 	} {
 		self, others := c.all[0].Handshake, c.all[1:]
 		if got, flush := self.Unopposed(others), self.QuorumFlush(others); got != c.unopposed || flush != c.flush {

@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+// This file words the state of other servers for messages to the operator.
+
 func names(replies []Reply) string {
 	all := make([]string, len(replies))
 	for i, r := range replies {
@@ -39,7 +41,7 @@ func (r Reply) state() string {
 	return "has no data"
 }
 
-// obstacles returns a phrase that explains why self cannot found a quorum with each of these servers.
+// obstacles returns a phrase that explains why self cannot bootstrap a quorum with each of these servers.
 func obstacles(self *Handshake, replies []Reply) string {
 	all := make([]string, len(replies))
 	for i, r := range replies {

@@ -7,13 +7,15 @@ import (
 	"time"
 )
 
+// This file decides what a server without data does: wait, bootstrap a new quorum, ask for admission, or join.
+
 // Action is what an empty server does next.
 type Action int
 
 // The actions.
 const (
-	Wait  Action = iota // greet the others again later
-	Found               // found a new quorum
+	Wait  Action = iota // probe the others again later
+	Found               // bootstrap a new quorum
 	Ask                 // ask Step.From for admission
 	Join                // join as the member that Step.From knows at this server's address
 )
@@ -22,25 +24,25 @@ const (
 type Step struct {
 	Action Action
 	From   Reply
-	// Reason tells the operator why the server waits, and what to do.
+	// Reason explains to the operator why the server waits, and what to do.
 	Reason string
 	// Patience is how long the decision must stay the same before the server acts on it.
 	Patience time.Duration
-	// witnesses lists the IDs of the empty servers on which a decision to found is based. If they are the same in two
-	// rounds of greetings, all these servers were empty at the same moment.
-	witnesses string
+	// emptyIDs lists the IDs of the empty servers on which a decision to bootstrap is based. If they are the same in
+	// two rounds of probes, all these servers were empty at the same moment.
+	emptyIDs string
 }
 
-// Equal reports whether two rounds of greetings have led to the same decision.
+// Equal reports whether two rounds of probes have led to the same decision.
 func (s Step) Equal(other Step) bool {
-	return s.Action == other.Action && s.From.Address == other.From.Address && s.witnesses == other.witnesses
+	return s.Action == other.Action && s.From.Address == other.From.Address && s.emptyIDs == other.emptyIDs
 }
 
 const (
 	// listenTimeout is how long a server that lists only itself waits for calls from former peers, which call ten times
 	// a second.
 	listenTimeout = 1500 * time.Millisecond
-	// callTimeout is that time for servers that list others.
+	// callTimeout replaces listenTimeout for a server that lists others.
 	callTimeout = 400 * time.Millisecond
 )
 
@@ -49,7 +51,7 @@ const (
 func ForEmpty(self *Handshake, others []Reply) Step {
 	holders := filter(others, Reply.HasData)
 	if formed := filter(holders, func(r Reply) bool { return r.Token == "" }); len(formed) > 0 {
-		return enter(self, formed)
+		return joinExisting(self, formed)
 	}
 	if self.Former {
 		return wait("this server was a member, and none of the others has the quorum's data: %s. Start them, or "+
@@ -68,13 +70,14 @@ func ForEmpty(self *Handshake, others []Reply) Step {
 		return wait("%s belongs to a quorum that still calls it, so these servers found none of their own: "+
 			"list that quorum's members, or stop them", names(called))
 	}
-	return foundWithAll(self, others)
+	return bootstrapWithAll(self, others)
 }
 
 func wait(format string, args ...any) Step { return Step{Reason: fmt.Sprintf(format, args...)} }
 
-// foundWithAll lets the first server of the list found the quorum alone. The others then join it.
-func foundWithAll(self *Handshake, others []Reply) Step {
+// bootstrapWithAll lets the server with the lowest address bootstrap the quorum alone, once all listed servers are
+// known to be empty. The others then join it.
+func bootstrapWithAll(self *Handshake, others []Reply) Step {
 	if missing := filter(others, func(r Reply) bool { return !r.isEmptyPeerOf(self) }); len(missing) > 0 {
 		return wait("all %d members must meet to found the quorum, but %s", len(self.List), obstacles(self, missing))
 	}
@@ -85,23 +88,23 @@ func foundWithAll(self *Handshake, others []Reply) Step {
 		}
 		ids = append(ids, r.ID)
 	}
-	patience := callTimeout
+	stableFor := callTimeout
 	if len(others) == 0 {
-		patience = listenTimeout
+		stableFor = listenTimeout
 	}
-	return Step{Action: Found, Patience: patience, witnesses: strings.Join(ids, ",")}
+	return Step{Action: Found, Patience: stableFor, emptyIDs: strings.Join(ids, ",")}
 }
 
 func (r Reply) isEmptyPeerOf(self *Handshake) bool {
 	return r.Handshake != nil && r.Quorum == "" && r.sameList(self) && r.Own() == r.Address
 }
 
-// enter decides how to join an existing quorum.
-func enter(self *Handshake, holders []Reply) Step {
+// joinExisting decides how to join an existing quorum.
+func joinExisting(self *Handshake, holders []Reply) Step {
 	serving, claiming := filter(holders, isServing), filter(holders, mayServe)
 	if len(serving) == 0 {
-		if len(quorums(holders)) > 1 {
-			return wait("%s", split(holders))
+		if len(quorumIDs(holders)) > 1 {
+			return wait("%s", describeSplit(holders))
 		}
 		if hung := filter(holders, hangs); len(hung) > 0 {
 			return wait("no member can admit this server, because %s; %s", describe(holders), hangAdvice(hung))
@@ -109,18 +112,19 @@ func enter(self *Handshake, holders []Reply) Step {
 		return wait("the quorum of %s has no leader, so it cannot admit this server: start its other members. If "+
 			"their data is lost, run `hquorum member survive` on %s", names(holders), holders[0].label())
 	}
-	if len(quorums(claiming)) > 1 {
-		return wait("%s", split(claiming))
+	if len(quorumIDs(claiming)) > 1 {
+		return wait("%s", describeSplit(claiming))
 	}
-	if twins := filter(claiming, func(r Reply) bool { return disputed(r, claiming) }); len(twins) > 0 {
+	if clones := filter(claiming, func(r Reply) bool { return hasServingClone(r, claiming) }); len(clones) > 0 {
 		return wait("%s serve copies of the same member's data, and only one can stay; if this persists, let them "+
-			"reach each other", names(twins))
+			"reach each other", names(clones))
 	}
 	holders = filter(holders, func(r Reply) bool { return r.Quorum == serving[0].Quorum })
 	if !slices.ContainsFunc(serving, func(r Reply) bool { return r.hasMember(self.ID) }) {
 		return seekAdmission(self, serving)
 	}
-	// etcd may take its member ID from any of them. With its predecessor's ID, this server could vote twice.
+	// etcd may take this server's member ID from any of the members. With its predecessor's ID, this server could vote
+	// twice.
 	lagging := filter(holders, func(r Reply) bool { return r.memberAt(self.Own()) != nil && !r.hasMember(self.ID) })
 	if len(lagging) > 0 {
 		return wait("%s has not learned yet that this server was admitted; if this persists, stop it", names(lagging))

@@ -6,10 +6,14 @@ import (
 	"slices"
 )
 
-// Retirement says why a member's data must never be served again.
+// This file decides whether a member's data still belongs to its quorum. It may not, if the member was removed, if its
+// disk was cloned or rolled back, or if `member survive` was run.
+
+// Retirement records why a member's data must never be served again.
 type Retirement struct {
 	Reason string `json:"reason"`
-	// Removed means that the quorum has removed the member. It comes back only if its address has a seat again.
+	// Removed means that the quorum has removed the member. The server rejoins only if the quorum has a member at its
+	// address again.
 	Removed bool  `json:"removed,omitempty"`
 	Lost    *Loss `json:"lost,omitempty"`
 	// Unsure means that raft has refused the data under one leader. A new leader may be able to use it.
@@ -19,7 +23,7 @@ type Retirement struct {
 // Removal is the Retirement of a member that was removed.
 var Removal = Retirement{Reason: "this member was removed from its cluster", Removed: true}
 
-// Standing says whether a member's data belongs to the quorum. The zero value means that it does.
+// Standing is the decision on whether a member's data belongs to the quorum. The zero value means that it does.
 type Standing struct {
 	// Wait is the reason why the member's etcd must not run for now.
 	Wait string
@@ -27,8 +31,8 @@ type Standing struct {
 	Retire *Retirement
 }
 
-// kin returns the other servers that have data of self's quorum, each of them once.
-func kin(self *Handshake, others []Reply) (all []Reply) {
+// sameQuorum returns the other servers that have data of self's quorum, each of them once.
+func sameQuorum(self *Handshake, others []Reply) (all []Reply) {
 	for _, r := range others {
 		same := func(g *Handshake) bool { return r.Process != "" && r.Process == g.Process }
 		if r.HasData() && r.Quorum == self.Quorum && !same(self) &&
@@ -39,12 +43,13 @@ func kin(self *Handshake, others []Reply) (all []Reply) {
 	return all
 }
 
-// Judge returns the standing of a member with data. Only a server that serves can make it retire. If the member serves,
-// too, one rule decides for both of them, so that they never both give way.
+// Judge decides whether a member's data belongs to the quorum. Only a server that serves can make the member retire its
+// data. If the member serves too, one rule decides for both of them, so that they never both yield.
 func Judge(self *Handshake, others []Reply) Standing {
-	all := kin(self, others)
-	return cmp.Or(judgeRemoval(self, all), judgeSurvival(self, all), judgeTwins(self, all), judgeAddress(self, all),
-		judgePast(self, all))
+	all := sameQuorum(self, others)
+	return cmp.Or(evaluateRemoval(self, all), evaluateSurvivor(self, all), evaluateClones(self, all),
+		evaluateAddress(self, all),
+		evaluatePast(self, all))
 }
 
 func retire(self *Handshake, by Reply, why Retirement) Standing {
@@ -52,22 +57,22 @@ func retire(self *Handshake, by Reply, why Retirement) Standing {
 	return Standing{Retire: &why}
 }
 
-// witnesses returns the other members that serve.
-func witnesses(self *Handshake, kin []Reply) []Reply {
-	return filter(kin, func(r Reply) bool { return isServing(r) && r.ID != self.ID })
+// servingVoters returns the other voters that serve, and do not hang.
+func servingVoters(self *Handshake, members []Reply) []Reply {
+	return filter(members, func(r Reply) bool { return isServing(r) && r.ID != self.ID })
 }
 
-// disputed reports whether another of these servers serves as the same member as r. One of the two will give way, and
-// until then neither speaks for the quorum.
-func disputed(r Reply, servers []Reply) bool {
+// hasServingClone reports whether another of these servers serves with the same member ID as r. One of the two will
+// yield, and until then neither represents the quorum.
+func hasServingClone(r Reply, servers []Reply) bool {
 	return slices.ContainsFunc(servers, func(other Reply) bool {
 		return mayServe(other) && other.ID == r.ID && other.Process != r.Process
 	})
 }
 
-// judgeRemoval asks whether the member has been removed.
-func judgeRemoval(self *Handshake, kin []Reply) Standing {
-	for _, r := range kin {
+// evaluateRemoval checks whether the member has been removed.
+func evaluateRemoval(self *Handshake, members []Reply) Standing {
+	for _, r := range members {
 		mutual := slices.Contains(self.Removed, r.ID) // both have run `member survive`
 		switch {
 		case !slices.Contains(r.Removed, self.ID), mutual && precedes(self, r.Handshake, nil):
@@ -78,7 +83,7 @@ func judgeRemoval(self *Handshake, kin []Reply) Standing {
 				why.Reason += " by `member survive`, and may have the only copy of writes that " + r.label() + " lacks"
 			}
 			return Standing{Retire: &why}
-		case !self.Serves && !slices.ContainsFunc(kin, isServing):
+		case !self.Serves && !slices.ContainsFunc(members, isServing):
 			return Standing{Wait: r.label() + " says that this member was removed: start the other members"}
 		}
 	}
@@ -86,7 +91,7 @@ func judgeRemoval(self *Handshake, kin []Reply) Standing {
 }
 
 // lostByRemoval returns the writes of a removed member that its quorum lacks after `member survive`, or nil. That
-// command writes to the data, so Generation.Idle does not tell when the loss began.
+// command writes to the data, so Generation.Idle does not show when the loss began.
 func lostByRemoval(self, quorum *Handshake) *Loss {
 	// A survivor serves for a moment before it begins its first generation.
 	ahead := quorum.Past != nil && quorum.Voters() == 1 && self.Voters() > 2 && self.revision() > quorum.revision()
@@ -97,17 +102,18 @@ func lostByRemoval(self, quorum *Handshake) *Loss {
 	return &Loss{From: shared.Time, To: self.Written}
 }
 
-// judgeSurvival undoes `member survive` if the former members serve at the survivor's first start. If it only waited,
-// it would take over at their next silence. A survivor that has served has its own generation, and they give way to it.
-// While a former member hangs, neither is proved, and the operator must decide.
-func judgeSurvival(self *Handshake, kin []Reply) Standing {
+// evaluateSurvivor undoes `member survive` if the former members still serve at the survivor's first start. If the
+// survivor only waited, it would take over the next time that they are silent. A survivor that has served has its own
+// generation, and the former members yield to it. While a former member hangs, neither case is proved, and the operator
+// must decide.
+func evaluateSurvivor(self *Handshake, members []Reply) Standing {
 	if self.Serves || self.Voters() != 1 {
 		return Standing{}
 	}
-	former := filter(kin, func(r Reply) bool {
-		return slices.Contains(self.Removed, r.ID) && len(self.Past.apart(r.Past)) == 0
+	former := filter(members, func(r Reply) bool {
+		return slices.Contains(self.Removed, r.ID) && len(self.Past.missingFrom(r.Past)) == 0
 	})
-	if serving := witnesses(self, former); len(serving) > 0 {
+	if serving := servingVoters(self, former); len(serving) > 0 {
 		return Standing{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
 			"found that " + serving[0].label() + " still serves without it"}}
 	}
@@ -118,30 +124,30 @@ func judgeSurvival(self *Handshake, kin []Reply) Standing {
 	return Standing{}
 }
 
-// judgeTwins asks whether the server is the only one with its ID. A member at its own address may start beside a copy
-// that is starting, unless it is the only voter: both would then serve before their next round of greetings.
-func judgeTwins(self *Handshake, kin []Reply) Standing {
-	for _, twin := range filter(kin, func(r Reply) bool { return r.ID == self.ID }) {
-		copied := "this server's data is a copy of that of the member at " + twin.Address
-		switch first := precedes(twin.Handshake, self, witnesses(self, kin)); {
-		case first && twin.Hangs():
+// evaluateClones checks whether the server is the only one with its ID. A member at its own address may start beside a
+// copy that is starting, unless it is the only voter: both would then serve before their next round of probes.
+func evaluateClones(self *Handshake, members []Reply) Standing {
+	for _, clone := range filter(members, func(r Reply) bool { return r.ID == self.ID }) {
+		copied := "this server's data is a copy of that of the member at " + clone.Address
+		switch first := precedes(clone.Handshake, self, servingVoters(self, members)); {
+		case first && clone.Hangs():
 			return Standing{Wait: copied + ", which hangs: stop one of the two"}
-		case first && twin.Serves:
-			return retire(self, twin, Retirement{Reason: copied})
-		case first, twin.Runs && !self.Serves && (!self.Seated() || self.Voters() == 1):
+		case first && clone.Serves:
+			return retire(self, clone, Retirement{Reason: copied})
+		case first, clone.Runs && !self.Serves && (!self.Seated() || self.Voters() == 1):
 			return Standing{Wait: copied + ", which starts first"}
 		}
 	}
 	return Standing{}
 }
 
-// judgeAddress asks whether the member may be at its address.
-func judgeAddress(self *Handshake, kin []Reply) Standing {
+// evaluateAddress checks whether the member may run at its current address.
+func evaluateAddress(self *Handshake, members []Reply) Standing {
 	const copied = "this server's data is a copy of another member's, and its address belongs to "
-	knowing := filter(witnesses(self, kin), func(r Reply) bool { return r.hasMember(self.ID) })
+	knowing := filter(servingVoters(self, members), func(r Reply) bool { return r.hasMember(self.ID) })
 	for _, r := range knowing {
 		switch owner := r.memberAt(self.Own()); {
-		case self.Serves, r.seats(self):
+		case self.Serves, r.knowsAddressOf(self):
 		case self.Seated() && r.revision() > self.revision():
 			return retire(self, r, Retirement{Reason: "this member has moved away, and this is its former data"})
 		case !self.Seated() && owner != nil:
@@ -154,10 +160,11 @@ func judgeAddress(self *Handshake, kin []Reply) Standing {
 	return Standing{}
 }
 
-// judgePast asks whether the member's past is the quorum's. After `member survive`, the former members are no quorum.
-func judgePast(self *Handshake, kin []Reply) Standing {
-	forked := filter(witnesses(self, kin), func(r Reply) bool {
-		return self.Past.Forks(r.Past) && !disputed(r, kin) &&
+// evaluatePast checks whether the member's past is the quorum's. After `member survive`, the former members do not
+// count as the quorum.
+func evaluatePast(self *Handshake, members []Reply) Standing {
+	forked := filter(servingVoters(self, members), func(r Reply) bool {
+		return self.Past.Forks(r.Past) && !hasServingClone(r, members) &&
 			(self.hasMember(r.ID) || !self.Serves && self.Voters() > 1)
 	})
 	if len(forked) == 0 || self.Serves && 2*len(forked) <= self.Voters() {
@@ -168,10 +175,10 @@ func judgePast(self *Handshake, kin []Reply) Standing {
 }
 
 // Seated reports whether the server is at the address that its own data has for it.
-func (g *Handshake) Seated() bool { return g.seats(g) }
+func (g *Handshake) Seated() bool { return g.knowsAddressOf(g) }
 
-// seats reports whether g knows the server other at that server's own address.
-func (g *Handshake) seats(other *Handshake) bool {
+// knowsAddressOf reports whether g's membership has the server other at the address that other regards as its own.
+func (g *Handshake) knowsAddressOf(other *Handshake) bool {
 	m := g.memberAt(other.Own())
 	return m != nil && m.ID == other.ID
 }
@@ -183,10 +190,11 @@ func (g *Handshake) revision() int64 {
 	return g.Past.Revision
 }
 
-// precedes decides between two servers of which only one may go on. Witnesses are other members that serve.
-func precedes(a, b *Handshake, witnesses []Reply) bool {
+// precedes decides between two servers of which only one may keep running, and reports whether that is a. voters are
+// the other members that serve.
+func precedes(a, b *Handshake, voters []Reply) bool {
 	claims := func(g *Handshake) (rank []int64) {
-		known := slices.ContainsFunc(witnesses, func(r Reply) bool { return r.seats(g) })
+		known := slices.ContainsFunc(voters, func(r Reply) bool { return r.knowsAddressOf(g) })
 		for _, holds := range []bool{known, g.Serves && g.HasMajorityOf(g.List), g.Serves, g.Seated()} {
 			if rank = append(rank, 0); holds {
 				rank[len(rank)-1] = 1
@@ -210,7 +218,7 @@ func Replaceable(self *Handshake, others []Reply, why Retirement) string {
 			serving = append(serving, r)
 		}
 	}
-	healthy := len(quorums(serving)) == 1 && 2*len(serving) > serving[0].Voters()
+	healthy := len(quorumIDs(serving)) == 1 && 2*len(serving) > serving[0].Voters()
 	switch {
 	case why.Removed && (!healthy || serving[0].memberAt(self.Own()) == nil):
 		return "its data can no longer be used; to add it again, move its data directory aside, and start it again"
@@ -221,9 +229,9 @@ func Replaceable(self *Handshake, others []Reply, why Retirement) string {
 	return ""
 }
 
-// Needed reports whether other servers of self's quorum answer, and none of them has a leader. Silence is no evidence,
-// and neither is a hang.
+// Needed reports whether other servers of self's quorum answer, and none of them has a leader. The quorum may then need
+// self's data, even if raft has refused it. A server that is silent or hangs is no evidence of that.
 func Needed(self *Handshake, others []Reply) bool {
-	answering := kin(self, others)
+	answering := sameQuorum(self, others)
 	return len(answering) > 0 && !slices.ContainsFunc(answering, mayServe)
 }

@@ -10,24 +10,29 @@ import (
 	"time"
 )
 
+// This file divides a quorum's history into generations, so that members can detect that their data has diverged. Raft
+// cannot detect that: it assumes that no disk is ever copied or rolled back.
+
 // keptGenerations is how many generations a quorum remembers.
 const keptGenerations = 100
 
-// Generation is a stretch of a quorum's history. Every start of a member and every new leader begins one. So copies of
-// the same data that go on separately get different generations before a client writes to them.
+// Generation is a period of a quorum's history. Every start of a member and every new leader begins one. So copies of
+// the same data that run separately get different generations before a client writes to them.
 type Generation struct {
 	ID    string    `json:"id"`    // random
 	Begin int64     `json:"begin"` // its first revision
 	Time  time.Time `json:"time"`
-	// Idle is when the data of the member that began it was last written before that member started.
+	// Idle is when the member that began this generation had last written its data before it started.
 	Idle time.Time `json:"idle,omitzero"`
 }
 
-// Past names the history that has led to a member's data.
+// Past identifies the history that has led to a member's data. A Past is never changed after it has been decoded, so
+// goroutines may share it.
 type Past struct {
-	Generations []Generation `json:"generations,omitempty"` // the oldest first
+	Generations []Generation `json:"generations,omitempty"` // the oldest first; at most keptGenerations
 	// Cut means that earlier generations have been forgotten.
-	Cut      bool  `json:"cut,omitempty"`
+	Cut bool `json:"cut,omitempty"`
+	// Revision is etcd's revision of the data.
 	Revision int64 `json:"revision"`
 }
 
@@ -46,7 +51,8 @@ func DecodePast(value []byte, written, revision int64) *Past {
 	return p
 }
 
-// Next returns the value that begins g after p, which may be nil. g begins at the revision that stores the value.
+// Next returns the value to store in order to append generation g to p. p may be nil. g begins at the revision that
+// stores the value.
 func (p *Past) Next(g Generation) []byte {
 	next := Past{Generations: []Generation{g}, Cut: true}
 	if p != nil {
@@ -68,8 +74,8 @@ func (p *Past) since(other *Past) (shared Generation, later []Generation) {
 	return Generation{}, p.Generations
 }
 
-// apart returns the generations that p has begun, and that other has never had. Either may be nil.
-func (p *Past) apart(other *Past) []Generation {
+// missingFrom returns the generations that p has begun, and that other has never had. Either may be nil.
+func (p *Past) missingFrom(other *Past) []Generation {
 	if p == nil || other == nil {
 		return nil
 	}
@@ -80,16 +86,16 @@ func (p *Past) apart(other *Past) []Generation {
 	return later
 }
 
-// leaves reports whether p has begun a generation that other lacks, although other has reached its revision.
-func (p *Past) leaves(other *Past) bool {
-	later := p.apart(other)
+// branchesFrom reports whether p has begun a generation that other lacks, although other has reached its revision.
+func (p *Past) branchesFrom(other *Past) bool {
+	later := p.missingFrom(other)
 	return len(later) > 0 && other.Revision >= later[0].Begin
 }
 
-// Forks reports whether two pasts are known to contradict each other. Raft must never bring such data together.
-// Otherwise one has led to the other, or one is too old to tell, or is nil.
+// Forks reports whether two pasts are known to contradict each other. Raft must never bring such data together. It
+// returns false if one has led to the other, if one is too old to compare, or if one is nil.
 func (p *Past) Forks(other *Past) bool {
-	return p.leaves(other) || other.leaves(p)
+	return p.branchesFrom(other) || other.branchesFrom(p)
 }
 
 // lostTo returns the writes of p that a quorum's past lacks, or nil. written is when p's data was last written.
@@ -106,10 +112,13 @@ func (p *Past) lostTo(quorum *Past, written time.Time) *Loss {
 }
 
 // Turn returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as long as
-// that of a majority. If their disks were rolled back, that loses writes which another member still has. So while
-// there is no leader, only the newest majority runs. The caller must not wait for ever, since that majority may fail.
+// that of a majority. If their disks were rolled back, that loses writes which another member still has. So while there
+// is no leader, only the majority with the newest data runs. The caller must not wait forever, since that majority may
+// fail.
 func Turn(self *Handshake, others []Reply) string {
-	voters := filter(kin(self, others), func(r Reply) bool { return r.Past != nil && r.Votes() && r.ID != self.ID })
+	voters := filter(sameQuorum(self, others), func(r Reply) bool {
+		return r.Past != nil && r.Votes() && r.ID != self.ID
+	})
 	if self.Past == nil || self.Serves {
 		return ""
 	}
@@ -118,8 +127,9 @@ func Turn(self *Handshake, others []Reply) string {
 	if !self.Runs && len(older) >= majority {
 		return fmt.Sprintf("%s have older data than this member, and may be electing a leader", names(older))
 	}
-	// One member's word is not enough: it believes in its leader for a while after the others have gone.
-	if len(witnesses(self, kin(self, others))) >= majority {
+	// One member's handshake is not enough, because a member still names its leader for a while after the others have
+	// gone.
+	if len(servingVoters(self, sameQuorum(self, others))) >= majority {
 		return ""
 	}
 	voters = append(voters, Reply{Address: self.Own(), Handshake: self})
@@ -127,12 +137,12 @@ func Turn(self *Handshake, others []Reply) string {
 		return cmp.Or(cmp.Compare(b.revision(), a.revision()), cmp.Compare(a.Own(), b.Own()))
 	})
 	for i, newest := range voters {
-		line := filter(voters[i:], func(r Reply) bool { return !r.Past.Forks(newest.Past) })
-		if len(line) < majority {
+		compatible := filter(voters[i:], func(r Reply) bool { return !r.Past.Forks(newest.Past) })
+		if len(compatible) < majority {
 			continue
 		}
-		chosen := slices.ContainsFunc(line[:majority], func(r Reply) bool { return r.Handshake == self })
-		lagging := filter(line, func(r Reply) bool {
+		chosen := slices.ContainsFunc(compatible[:majority], func(r Reply) bool { return r.Handshake == self })
+		lagging := filter(compatible, func(r Reply) bool {
 			return (r.Runs || r.Handshake == self) && r.revision() < newest.revision()
 		})
 		switch {
@@ -140,7 +150,7 @@ func Turn(self *Handshake, others []Reply) string {
 			return ""
 		case !chosen:
 			return fmt.Sprintf("%s have the data that the quorum goes on with, and elect a leader first",
-				names(line[:majority]))
+				names(compatible[:majority]))
 		case len(lagging) >= majority: // the one that was not chosen has started earlier, and will stop
 			return fmt.Sprintf("%s must not elect a leader without %s, which has newer data", names(lagging),
 				newest.label())

@@ -10,6 +10,8 @@ import (
 	"github.com/hquorum/hquorum/internal/memberstatus"
 )
 
+// This file defines the handshake in which a server describes itself to the others, and what can be concluded from it.
+
 const (
 	// DefaultName is the name of a member that was given none.
 	DefaultName = "hquorum"
@@ -20,11 +22,11 @@ const (
 // Handshake is a server's description of itself. It is sent to the other servers as JSON.
 type Handshake struct {
 	Name string `json:"name"`
-	URL  string `json:"url"`  // of its peer port, as spelled in its list
+	URL  string `json:"url"`  // of its peer port, as spelled in its member list
 	Etcd string `json:"etcd"` // etcd's version
 	// ID is etcd's member ID. An empty server picks a new one at each attempt to start.
 	ID string `json:"id"`
-	// Process is random. It tells two servers with the same data from one server under two addresses.
+	// Process is random. It distinguishes two servers with the same data from one server under two addresses.
 	Process string `json:"process,omitempty"`
 	// List holds the server's configured member addresses, sorted.
 	List []string `json:"list,omitempty"`
@@ -32,9 +34,10 @@ type Handshake struct {
 	Certified bool `json:"certified,omitempty"`
 	// Former means that the server has lost or set aside its data, which may still exist elsewhere.
 	Former bool `json:"former,omitempty"`
-	// Called means that the server is empty, and that a quorum outside its list calls it as a member.
+	// Called means that the server is empty, and that a quorum outside its member list still calls it as one of its
+	// members.
 	Called bool `json:"called,omitempty"`
-	// Replaced says why this process has set its data aside, or is waiting to: "its data is damaged: …".
+	// Replaced is why this process has set its data aside, or is waiting to: "its data is damaged: …".
 	Replaced string `json:"replaced,omitempty"`
 	// Lost is set if the data that it has set aside had writes that the quorum lacks.
 	Lost *Loss `json:"lost,omitempty"`
@@ -52,7 +55,8 @@ type Handshake struct {
 	Replays bool `json:"replays,omitempty"`
 	// Token is set until the quorum has elected its first leader. Until then, its data is not worth keeping.
 	Token string `json:"token,omitempty"`
-	// Serves means that the server's etcd is running and names a leader. One that Hangs may name it for ever.
+	// Serves means that the server's etcd is running and names a leader. A server that Hangs may name that leader
+	// forever.
 	Serves bool `json:"serves,omitempty"`
 	// Leader is that leader's ID.
 	Leader string `json:"leader,omitempty"`
@@ -77,13 +81,15 @@ type Member struct {
 	Learner bool     `json:"learner,omitempty"`
 }
 
-// Reply is the outcome of greeting an address.
+// Reply is the result of probing an address. Its Handshake is nil if the probe has failed.
 type Reply struct {
 	Address string
 	*Handshake
-	// Failure says why there is no Handshake, as the predicate of a sentence: "does not answer".
+	// Failure is why there is no Handshake. It completes a sentence that begins with the server's name: "does not
+	// answer".
 	Failure string
-	// Absent means that the address has Refused the connection, or does not exist.
+	// Refused means that the address has refused the connection. Absent means either that, or that its host name does
+	// not exist.
 	Absent, Refused bool
 	// Took is how long the Handshake took to arrive.
 	Took time.Duration
@@ -100,7 +106,7 @@ func Address(url string) string {
 // Own returns the address that the server regards as its own.
 func (g *Handshake) Own() string { return Address(g.URL) }
 
-// At reports whether the others reach m at an address.
+// At reports whether address is one of m's peer addresses.
 func (m Member) At(address string) bool {
 	return slices.ContainsFunc(m.URLs, func(url string) bool { return Address(url) == address })
 }
@@ -123,8 +129,8 @@ func (g *Handshake) Votes() bool {
 	return slices.ContainsFunc(g.Members, func(m Member) bool { return m.ID == g.ID && !m.Learner })
 }
 
-// HasMajorityOf reports whether g's quorum has more voters than half of list. Only one quorum among those servers
-// can.
+// HasMajorityOf reports whether g's quorum has more voters than half of list. At most one quorum among those servers
+// can have that many.
 func (g *Handshake) HasMajorityOf(list []string) bool { return 2*g.Voters() > len(list) }
 
 func (g *Handshake) sameList(other *Handshake) bool {
@@ -146,13 +152,13 @@ func filter[T any](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
 }
 
-// Condition returns what the greeting alone says of the server.
+// Condition returns the server's condition, as far as the handshake alone shows it.
 func (g *Handshake) Condition() membership.Condition {
 	return memberstatus.Evaluate(memberstatus.Evidence{Flush: g.Flush, Locked: g.Locked})
 }
 
-// Hangs reports whether the server is fitness.Hung, and so no witness against anybody. It may wake up at any moment, so
-// nobody may count on its absence either.
+// Hangs reports whether the server is membership.Hung. Its handshake is then no evidence against another server. It may
+// wake up at any moment, so nobody may count on its absence either.
 func (g *Handshake) Hangs() bool { return g.Condition().State == membership.Hung }
 
 // Lags reports whether the server has yet to apply writes that other has.
@@ -163,14 +169,14 @@ func (g *Handshake) Lags(other *Handshake) bool {
 // hangs reports whether a server has answered, and hangs.
 func hangs(r Reply) bool { return r.Handshake != nil && r.Hangs() }
 
-// mayServe reports whether r serves, or did so until it began to hang. A learner does not count: it never times its
-// leader out.
+// mayServe reports whether r serves, or did so until it began to hang. A learner does not count: it has no election
+// timeout, so it names its last leader forever.
 func mayServe(r Reply) bool { return r.Serves && r.Votes() }
 
 // isServing reports whether r is evidence that its quorum works.
 func isServing(r Reply) bool { return mayServe(r) && !r.Hangs() }
 
-// hangAdvice says what to do about servers that hang, and that the quorum needs.
+// hangAdvice returns the advice for hung servers that the quorum needs.
 func hangAdvice(hung []Reply) string {
 	return "check the disk of " + names(hung) + ", and restart hquorum there"
 }
@@ -188,9 +194,9 @@ func (g *Handshake) TakesPlain() bool {
 		func(m Member) bool { return m.ID == g.ID && m.Plain() })
 }
 
-// agreeing returns the greetings of the voters that name the same leader as g, or like g none. g is among them if it
-// votes. It returns nil unless they are a majority.
-func (g *Handshake) agreeing(others []Reply) (voters []*Handshake) {
+// agreeingVoters returns the handshakes of the voters that name the same leader as g, or that name none if g names
+// none. The result includes g if it votes. It is nil unless these voters are a majority.
+func (g *Handshake) agreeingVoters(others []Reply) (voters []*Handshake) {
 	all := append([]Reply{{Handshake: g}}, others...)
 	for _, m := range g.Members {
 		i := slices.IndexFunc(all, func(r Reply) bool {
@@ -207,9 +213,9 @@ func (g *Handshake) agreeing(others []Reply) (voters []*Handshake) {
 }
 
 // Unopposed reports whether a majority names g as its leader. No other member had then been elected when they were
-// greeted, because etcd forgets its leader before it sends a vote.
+// probed, because etcd forgets its leader before it sends a vote.
 func (g *Handshake) Unopposed(others []Reply) bool {
-	return g.Leader == g.ID && g.agreeing(others) != nil
+	return g.Leader == g.ID && g.agreeingVoters(others) != nil
 }
 
 // QuorumFlush returns the longest Flush among the disks that g's writes need: its own, the leader's, and those of the
@@ -218,7 +224,7 @@ func (g *Handshake) Unopposed(others []Reply) bool {
 func (g *Handshake) QuorumFlush(others []Reply) time.Duration {
 	var flushes []time.Duration
 	var needed time.Duration
-	for _, voter := range g.agreeing(others) {
+	for _, voter := range g.agreeingVoters(others) {
 		flushes = append(flushes, voter.Flush)
 		if voter == g || voter.ID == g.Leader {
 			if voter.Condition().Has(membership.DatabaseLocked) {

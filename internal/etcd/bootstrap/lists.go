@@ -6,7 +6,10 @@ import (
 	"strings"
 )
 
-// Among reports whether a list has an address, in any spelling.
+// This file compares member lists with a quorum's membership: before a server with data starts, and before an empty
+// server is admitted.
+
+// Among reports whether a list contains an address, in any spelling.
 type Among func(list []string, address string) bool
 
 func (among Among) has(list []string, m Member) bool {
@@ -14,7 +17,7 @@ func (among Among) has(list []string, m Member) bool {
 }
 
 // Strayed returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
-// another address, and its list leaves most of that quorum out: it may be a clone that is meant to run apart.
+// another address, and its list leaves most of that quorum out: it may be a clone that is meant to run separately.
 func Strayed(self *Handshake, among Among) string {
 	if self.Seated() {
 		return ""
@@ -40,9 +43,9 @@ func Strayed(self *Handshake, among Among) string {
 // Admit decides whether the member self adds an empty server. others are the replies of its quorum's members. The
 // result is the member whose place the server takes, if any, or else the reason for a refusal.
 //
-// A member admits the servers that it lists. It also admits one whose list is its own with one address exchanged, if
-// nobody answers there. So a lost machine can be replaced before the others restart with the new list. A single
-// member admits the servers that list it, because Kubernetes restarts it only after they are ready.
+// A member admits the servers that it lists. It also admits a server whose list differs from its own in one address, if
+// nobody responds at the old address. So a lost machine can be replaced before the others restart with the new list. A
+// single member admits the servers that list it, because Kubernetes restarts it only after they are ready.
 func Admit(self, empty *Handshake, others []Reply, among Among) (former *Member, refusal string) {
 	if former = self.memberAt(empty.Own()); former != nil {
 		if former.ID == self.ID { // it would remove itself

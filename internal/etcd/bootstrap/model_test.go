@@ -12,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// This file models servers with --members around the real decisions. Raft is taken for granted: a quorum can
-// change its members and serve while most of its voters run. A partition is a greeting that fails.
+// This file models servers with --members around the real decisions. Raft is taken for granted: a quorum can change its
+// members and serve while most of its voters run. A partition is a probe that fails.
 
 const (
 	maxServers = 5
@@ -38,32 +38,32 @@ type machine struct {
 	starts       int8
 	quorum, id   int8 // on the disk; quorum 0 is none
 	view         int8 // the last of its quorum's configs that it has learned
-	claim, adopt int8 // the quorum that it has decided to found or join, and its ID there
-	last         Step // of the round before, without From.Greeting
-	heard        [maxServers]sighting
-	asked        int8 // how many of the others it has greeted in this round
+	claim, adopt int8 // the quorum that it has decided to bootstrap or join, and its ID there
+	last         Step // of the previous round, without From.Handshake
+	results      [maxServers]probeResult
+	asked        int8 // how many of the others it has probed in this round
 }
 
-// sighting is what a greeting showed.
-type sighting struct {
+// probeResult is what a probe has returned.
+type probeResult struct {
 	answered, serves bool
 	quorum, id, view int8
 }
 
 type world struct {
-	machines [maxServers]machine
-	quorums  [5]quorum // by identity; 0 is not used
-	founded  int8
-	faults   int8   // that are left
-	lost     uint64 // member IDs whose disks are gone, as bits
+	machines     [maxServers]machine
+	quorums      [5]quorum // by identity; 0 is not used
+	bootstrapped int8
+	faults       int8   // that are left
+	lost         uint64 // member IDs whose disks are gone, as bits
 }
 
 // rules holds the parameters of one run of the model. The planted bugs replace its functions.
 type rules struct {
 	n           int
 	used        int  // servers that begin with a quorum of their own
-	partitions  bool // greetings may fail
-	interleaved bool // others act between the greetings of one round
+	partitions  bool // probes may fail
+	interleaved bool // others act between the probes of one round
 	forEmpty    func(*Handshake, []Reply) Step
 	conflict    func(*Handshake, []Reply) string
 	keepsID     bool // an admitted server takes the ID of its predecessor
@@ -78,8 +78,8 @@ func (r rules) begin(faults int8) (w world) {
 	w.faults = faults
 	for i := range r.used {
 		m := &w.machines[r.n-1-i]
-		w.founded++
-		m.starts, m.quorum = 1, w.founded
+		w.bootstrapped++
+		m.starts, m.quorum = 1, w.bootstrapped
 		m.id = w.newID(r.n - 1 - i)
 		w.quorums[m.quorum].history[0][r.n-1-i].id, w.quorums[m.quorum].opened = m.id, true
 	}
@@ -101,18 +101,19 @@ func (w *world) works(q int8) bool {
 	return 2*running > voters
 }
 
-func (w *world) look(i int) sighting {
+func (w *world) look(i int) probeResult {
 	switch m := w.machines[i]; {
 	case !m.up:
-		return sighting{}
+		return probeResult{}
 	case m.quorum != 0:
-		return sighting{answered: true, serves: m.running && w.works(m.quorum), quorum: m.quorum, id: m.id, view: m.view}
+		return probeResult{answered: true, serves: m.running &&
+			w.works(m.quorum), quorum: m.quorum, id: m.id, view: m.view}
 	default:
-		return sighting{answered: true, quorum: m.claim, id: w.newID(i), view: m.view}
+		return probeResult{answered: true, quorum: m.claim, id: w.newID(i), view: m.view}
 	}
 }
 
-func (r rules) greeting(w *world, i int, s sighting) *Handshake {
+func (r rules) handshake(w *world, i int, s probeResult) *Handshake {
 	g := &Handshake{URL: urls[i], List: addresses[:r.n], ID: strconv.Itoa(int(s.id)), Serves: s.serves}
 	for j := range r.n {
 		if p := w.quorums[s.quorum].history[s.view][j]; p.id != 0 {
@@ -144,7 +145,7 @@ func (r rules) next(w world, i int, faults bool) (all []world) {
 	case m.claim != 0:
 		then(func(_ *world, m *machine) { m.quorum, m.id, m.running, m.claim, m.adopt = m.claim, m.adopt, true, 0, 0 })
 	default:
-		all = r.greet(w, i, faults && r.partitions)
+		all = r.probe(w, i, faults && r.partitions)
 	}
 	if m := w.machines[i]; faults && w.faults > 0 && (m.up || m.quorum != 0) {
 		then(func(w *world, m *machine) {
@@ -171,7 +172,7 @@ func (r rules) work(w *world, i int, m *machine) {
 	case now[i] == place{m.id, true}:
 		now[i].learner = false
 		q.change(now)
-	case r.greeting(w, i, w.look(i)).HasMajorityOf(make([]string, r.n)):
+	case r.handshake(w, i, w.look(i)).HasMajorityOf(make([]string, r.n)):
 		q.opened = true
 	}
 }
@@ -181,23 +182,23 @@ func (q *quorum) change(to config) {
 	q.history[q.now] = to
 }
 
-// greet returns the worlds after server i's next greeting, or after its whole round.
-func (r rules) greet(w world, i int, partitions bool) (all []world) {
+// probe returns the worlds after server i's next probe, or after its whole round.
+func (r rules) probe(w world, i int, partitions bool) (all []world) {
 	m := &w.machines[i]
 	if int(m.asked) == r.n-1 {
 		return r.decide(w, i)
 	}
 	other := (i + 1 + int(m.asked)) % r.n
 	m.asked++
-	outcomes := []sighting{w.look(other)}
+	outcomes := []probeResult{w.look(other)}
 	if partitions && outcomes[0].answered {
-		outcomes = append(outcomes, sighting{})
+		outcomes = append(outcomes, probeResult{})
 	}
-	for _, m.heard[other] = range outcomes {
+	for _, m.results[other] = range outcomes {
 		if r.interleaved {
 			all = append(all, w)
 		} else {
-			all = append(all, r.greet(w, i, partitions)...)
+			all = append(all, r.probe(w, i, partitions)...)
 		}
 	}
 	return all
@@ -205,18 +206,18 @@ func (r rules) greet(w world, i int, partitions bool) (all []world) {
 
 func (r rules) decide(w world, i int) []world {
 	m := &w.machines[i]
-	heard := m.heard
-	m.heard, m.asked = [maxServers]sighting{}, 0
+	results := m.results
+	m.results, m.asked = [maxServers]probeResult{}, 0
 	var others []Reply
 	for j := range r.n {
 		if j != i {
 			others = append(others, Reply{Address: addresses[j]})
-			if heard[j].answered {
-				others[len(others)-1].Handshake = r.greeting(&w, j, heard[j])
+			if results[j].answered {
+				others[len(others)-1].Handshake = r.handshake(&w, j, results[j])
 			}
 		}
 	}
-	self := r.greeting(&w, i, w.look(i))
+	self := r.handshake(&w, i, w.look(i))
 	if m.quorum != 0 {
 		m.running = r.conflict(self, others) == ""
 		return []world{w}
@@ -229,13 +230,13 @@ func (r rules) decide(w world, i int) []world {
 	}
 	switch step.Action {
 	case Found:
-		w.founded++
-		m.claim, m.adopt = w.founded, w.newID(i)
+		w.bootstrapped++
+		m.claim, m.adopt = w.bootstrapped, w.newID(i)
 		w.quorums[m.claim].history[0][i].id = m.adopt
 	case Ask:
 		r.admit(&w, i, from)
 	case Join:
-		return r.join(w, i, heard[from], heard)
+		return r.join(w, i, results[from], results)
 	case Wait:
 	}
 	return []world{w}
@@ -262,8 +263,8 @@ func (r rules) admit(w *world, i, sponsor int) {
 }
 
 // join takes the member ID from any server that has answered and knows one for this address, as etcd does.
-func (r rules) join(w world, i int, from sighting, heard [maxServers]sighting) (all []world) {
-	for _, s := range heard {
+func (r rules) join(w world, i int, from probeResult, results [maxServers]probeResult) (all []world) {
+	for _, s := range results {
 		if id := w.quorums[s.quorum].history[s.view][i].id; s.quorum == from.quorum && id != 0 {
 			w.machines[i].claim, w.machines[i].adopt, w.machines[i].view = s.quorum, id, s.view
 			all = append(all, w)
@@ -275,7 +276,7 @@ func (r rules) join(w world, i int, from sighting, heard [maxServers]sighting) (
 // violation returns the promise that w breaks, or "".
 func (r rules) violation(w *world) string {
 	var serving []int8
-	for q := int8(1); q <= w.founded; q++ {
+	for q := int8(1); q <= w.bootstrapped; q++ {
 		if w.quorums[q].opened && w.works(q) {
 			serving = append(serving, q)
 		}
@@ -287,7 +288,8 @@ func (r rules) violation(w *world) string {
 		if m.quorum != 0 && w.lost&(1<<m.id) != 0 {
 			return "a member votes again after it has lost its disk"
 		}
-		if len(serving) == 1 && int(serving[0]) > r.used && m.quorum != 0 && m.quorum != serving[0] && w.quorums[m.quorum].opened {
+		if len(serving) == 1 && int(serving[0]) > r.used && m.quorum != 0 && m.quorum != serving[0] &&
+			w.quorums[m.quorum].opened {
 			return "a new quorum serves while a server has the data of the old one"
 		}
 	}
@@ -319,9 +321,9 @@ func actual(n, used int) rules {
 	return rules{n: n, used: used, partitions: used < 2, forEmpty: ForEmpty, conflict: Conflict}
 }
 
-// TestAllOrders explores every order of starts, crashes, lost disks and partitions of three servers. Servers that
-// have each served alone cannot be kept apart if they never meet, so those have no partitions.
-func TestAllOrders(t *testing.T) {
+// TestAtMostOneQuorumServesInAllOrders explores every order of starts, crashes, lost disks and partitions of three
+// servers. Servers that have each served alone cannot be kept apart if they never meet, so those have no partitions.
+func TestAtMostOneQuorumServesInAllOrders(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	faults := suite.Size[int8](1, 2)
 	for used, name := range []string{"new quorum", "growth", "two used servers"} {
@@ -336,9 +338,9 @@ func TestAllOrders(t *testing.T) {
 	}
 }
 
-// TestRandomOrders adds five servers, more faults, and rounds of greetings between which the others act. When the
-// faults end, all servers must become voters of one quorum, unless most of its voters have lost their disks.
-func TestRandomOrders(t *testing.T) {
+// TestRandomOrdersEndInOneQuorum adds five servers, more faults, and rounds of probes between which the others act.
+// When the faults end, all servers must become voters of one quorum, unless most of its voters have lost their disks.
+func TestRandomOrdersEndInOneQuorum(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	healed := 0
 	seeds := suite.Size(100, 400)
@@ -355,10 +357,11 @@ func TestRandomOrders(t *testing.T) {
 			}
 		}
 		switch q := w.machines[0].quorum; {
-		case q != 0 && r.greeting(&w, 0, w.look(0)).Voters() == r.n && w.quorums[q].opened && w.works(q):
+		case q != 0 && r.handshake(&w, 0, w.look(0)).Voters() == r.n && w.quorums[q].opened && w.works(q):
 			healed++
 		case w.lost == 0:
-			t.Errorf("seed %d: no disk was lost, and the servers are %+v; want one quorum of all", seed, w.machines[:r.n])
+			t.Errorf("seed %d: no disk was lost, and the servers are %+v; want one quorum of all", seed,
+				w.machines[:r.n])
 		}
 	}
 	if healed < seeds/2 {
@@ -366,8 +369,8 @@ func TestRandomOrders(t *testing.T) {
 	}
 }
 
-// TestPlantedBugs shows that the model notices the mistakes that the rules are there to prevent.
-func TestPlantedBugs(t *testing.T) {
+// The model must notice the mistakes that the rules are there to prevent.
+func TestModelFindsPlantedBugs(t *testing.T) {
 	seeing := func(change func(self *Handshake, r *Reply)) func(*rules) {
 		return func(r *rules) {
 			r.forEmpty = func(self *Handshake, others []Reply) Step {

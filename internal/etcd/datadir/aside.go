@@ -13,14 +13,16 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/journal"
 )
 
-// derived names what a server derives from etcd's data in its data directory.
-var derived = []string{"ZXID", journal.Link, "history"}
+// This file moves data that cannot be used out of the way, and deletes data that was never used.
 
-// Discard deletes data that is neverElected or unused. It removes etcd's files last and atomically, so a crash leaves
-// all of them or none.
+// derivedFiles names the files that a server derives from etcd's data in its data directory.
+var derivedFiles = []string{"ZXID", journal.Link, "history"}
+
+// Discard deletes data that is NeverElected or Unused (see Summary). It removes etcd's files last and atomically, so a
+// crash leaves all of them or none.
 func Discard(dataDir string) error {
 	trash := filepath.Join(dataDir, "discarded")
-	for _, name := range append([]string{"discarded"}, derived...) {
+	for _, name := range append([]string{"discarded"}, derivedFiles...) {
 		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
 			return fault.Dir(dataDir, err)
 		}
@@ -69,7 +71,7 @@ func AsidePath(dataDir string) string {
 	return filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
 }
 
-// PutBack says how to continue from the data that SetAside has moved to aside.
+// PutBack returns instructions on how to continue from the data that SetAside has moved to aside.
 func (d Dir) PutBack(aside string) string {
 	etcd := textfmt.ShellQuote(d.Etcd())
 	return fmt.Sprintf("if the other members are lost, stop all members, and put it back with `mv %s %s.$(date +%%s) "+
@@ -77,10 +79,10 @@ func (d Dir) PutBack(aside string) string {
 		textfmt.ShellQuote(d.Path))
 }
 
-// Gather moves what was derived from retired data into etcd's directory, so that SetAside takes it along. A journal, a
-// history and a zxid of another past must not meet the quorum's.
+// Gather moves the files that were derived from retired data into etcd's directory, so that SetAside takes them along.
+// The journal, the history and the zxid of diverged data must never be used with the quorum's data.
 func (d Dir) Gather() error {
-	for _, name := range derived {
+	for _, name := range derivedFiles {
 		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fault.Dir(d.Path, err)
@@ -89,10 +91,11 @@ func (d Dir) Gather() error {
 	return nil
 }
 
-// Scatter undoes Gather for data that was put back. What the member has derived from other data meanwhile is renamed.
+// Scatter undoes Gather for data that was put back. Files that the member has derived from other data in the meantime
+// are renamed.
 func (d Dir) Scatter() error {
 	suffix := fmt.Sprint(".", time.Now().Unix())
-	for _, name := range derived {
+	for _, name := range derivedFiles {
 		gathered, place := filepath.Join(d.Etcd(), name), filepath.Join(d.Path, name)
 		if _, err := os.Lstat(gathered); err != nil {
 			continue

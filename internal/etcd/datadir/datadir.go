@@ -26,7 +26,7 @@ import (
 type Dir struct {
 	Path   string
 	Prefix string // of hquorum's keys; empty means the default
-	// Listed is the length of the server's member list. It is 0 for a server that is alone.
+	// Listed is the length of the server's member list. It is 0 for a standalone server.
 	Listed int
 	// RequireData and Replace are as in package backend's EmbeddedConfig.
 	RequireData, Replace bool
@@ -53,7 +53,7 @@ func (d Dir) RefuseZooKeeper() error {
 		"or `hquorum import %s` when it has stopped", fault.ErrDir, d.Path, d.Path)
 }
 
-// Suits refuses the directory of a ZooKeeper, and a directory without data if there has to be some.
+// Suits returns an error if d is the directory of a ZooKeeper, or if it has no data although it must have some.
 func (d Dir) Suits() error {
 	if err := d.RefuseZooKeeper(); err != nil || !d.IsNew() {
 		return err
@@ -118,7 +118,7 @@ func Prefixes(f *files.Files) (all []string) {
 	return all
 }
 
-// Examine calls Prepare for a member of a quorum. If the member may replace itself, examine returns a description of
+// Examine calls Prepare for a member of a quorum. If the member may replace itself, Examine returns a description of
 // any damage instead of an error.
 func (d Dir) Examine() (data *Summary, damage string, err error) {
 	if damage, err = d.reviewMark(); err != nil {
@@ -134,7 +134,7 @@ func (d Dir) Examine() (data *Summary, damage string, err error) {
 	return nil, damage, nil
 }
 
-// Writable makes dir and writes to it, since etcd's own complaint is a panic.
+// Writable creates dir and checks that it is writable, because etcd would panic if it is not.
 func Writable(dir string) error {
 	if err := disk.MakeDir(dir); err != nil {
 		return fault.Dir(dir, err)
@@ -149,12 +149,12 @@ func Writable(dir string) error {
 // ErrMissing means that a directory which a server has used no longer has etcd's data.
 var ErrMissing = errors.New("etcd's data is missing")
 
-// traces are the paths that a server creates in its data directory once its etcd has data.
-var traces = []string{"ZXID", filepath.Join(journal.Link, "0"), filepath.Join("history", "version-2")}
+// usageMarkers are the paths that a server creates in its data directory once its etcd has data.
+var usageMarkers = []string{"ZXID", filepath.Join(journal.Link, "0"), filepath.Join("history", "version-2")}
 
-// tracesFound returns the traces that exist in the data directory.
-func (d Dir) tracesFound() (found []string) {
-	for _, name := range traces {
+// usageMarkersFound returns the usageMarkers that exist in the data directory.
+func (d Dir) usageMarkersFound() (found []string) {
+	for _, name := range usageMarkers {
 		if _, err := os.Stat(filepath.Join(d.Path, name)); err == nil {
 			top, _, _ := strings.Cut(name, string(filepath.Separator))
 			found = append(found, top)
@@ -165,13 +165,13 @@ func (d Dir) tracesFound() (found []string) {
 
 // HadData reports whether a directory that has no data now had some before.
 func (d Dir) HadData() bool {
-	return len(d.tracesFound()) > 0 && !d.Replace || len(DamagedDirs(d.Path)) > 0
+	return len(d.usageMarkersFound()) > 0 && !d.Replace || len(DamagedDirs(d.Path)) > 0
 }
 
 // checkEmpty returns an error if no new etcd may be created in a directory that has none: HBase would mistake an
 // empty quorum for a new cluster. A server with a member list may still join the other members.
 func (d Dir) checkEmpty() error {
-	switch found := d.tracesFound(); {
+	switch found := d.usageMarkersFound(); {
 	case d.Listed > 0 && d.HadData():
 	case len(found) > 0 && !d.Replace:
 		return fmt.Errorf("%w: %w from %s, although a server has left %s there: put etcd/ back, "+
@@ -192,7 +192,7 @@ type Summary struct {
 	Members        []bootstrap.Member
 	Removed        []string // IDs
 	Past           *bootstrap.Past
-	// Committed is the index up to which etcd will replay its WAL. Written is when that was last written.
+	// Committed is the index up to which etcd will replay its WAL. Written is when the WAL was last written.
 	Committed uint64
 	Written   time.Time
 	// NeverElected means that the quorum never held an election, so this member has promised nothing.

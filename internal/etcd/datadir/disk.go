@@ -18,20 +18,23 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/journal"
 )
 
-const (
-	syncs    = 20 // to find out how fast the disk is
-	lameSync = timeouts.Election / 2
-	fewBytes = 1 << 30 // free on the disk
+// This file checks that the disk of a data directory is fast enough, has enough free space, and survives a reboot.
 
-	// leastMoreRoom is for the next file of the WAL, where the others exist.
-	leastMoreRoom = 96 << 20
+const (
+	syncSamples    = 20                    // how many synced writes are timed
+	maxSyncLatency = timeouts.Election / 2 // a disk with a slower median is refused
+	lowFreeBytes   = 1 << 30               // less free space than this gets a warning
+
+	// minRestartRoom is the space for the WAL's next file, in a directory that already has data.
+	minRestartRoom = 96 << 20
 )
 
-// Survey looks at d and its disk, and at journal, which is the journal's directory if that is elsewhere.
+// Survey checks d and its disk, and returns the findings. It also checks journal, which is the journal's directory if
+// that is outside of d.
 func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
-	dir, there := existing(d.Path)
+	dir, exists := nearestExisting(d.Path)
 	data := fault.NewFinding("data directory", d.Path)
-	if there {
+	if exists {
 		release, locked := Lock(d.Path)
 		if locked != nil {
 			return nil, locked
@@ -43,7 +46,7 @@ func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
 	} else {
 		data.Note = "it will be created"
 	}
-	needed := int64(leastMoreRoom)
+	needed := int64(minRestartRoom)
 	if d.IsNew() {
 		needed = fault.LeastRoom
 	}
@@ -51,8 +54,8 @@ func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
 	return slices.Concat([]fault.Finding{data}, found, d.checkJournalDir(journal)), err
 }
 
-// existing returns dir if it is there, else what is nearest above it.
-func existing(dir string) (nearest string, there bool) {
+// nearestExisting returns dir if it exists, and otherwise its nearest ancestor that does.
+func nearestExisting(dir string) (nearest string, exists bool) {
 	for at := filepath.Clean(dir); ; at = filepath.Dir(at) {
 		if _, err := os.Stat(at); err == nil || at == filepath.Dir(at) {
 			return at, at == filepath.Clean(dir)
@@ -60,7 +63,7 @@ func existing(dir string) (nearest string, there bool) {
 	}
 }
 
-// checkDisk measures what a write costs and what room there is.
+// checkDisk measures the latency of a synced write, and the free space.
 func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 	took, err := timeSyncs(dir)
 	if err != nil {
@@ -69,7 +72,7 @@ func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 	sync := fault.NewFinding("a synced write", fmt.Sprintf("%s, at most %s",
 		took[len(took)/2].Round(10*time.Microsecond), took[len(took)-1].Round(10*time.Microsecond)))
 	switch median := took[len(took)/2]; {
-	case median > lameSync:
+	case median > maxSyncLatency:
 		sync.Verdict, sync.Note = fault.Refused, "a leader on this disk will keep losing leadership: use another disk"
 	case median > timeouts.Hesitant:
 		sync.Verdict, sync.Note = fault.Around, "every client write waits for at least one synced write, "+
@@ -83,15 +86,15 @@ func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 	if free < needed {
 		room.Verdict, room.Note = fault.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space",
 			needed>>20)
-	} else if free < fewBytes {
+	} else if free < lowFreeBytes {
 		room.Verdict, room.Note = fault.Around, "low: etcd's WAL alone grows to 450 MB, "+
 			"and the server stops on a full disk"
 	}
-	return append([]fault.Finding{sync, room}, checkLasting(dir)...), nil
+	return append([]fault.Finding{sync, room}, checkPersistent(dir)...), nil
 }
 
-// checkLasting finds a directory whose files are lost when the machine restarts.
-func checkLasting(dir string) []fault.Finding {
+// checkPersistent returns a finding if the files in dir would be lost when the machine restarts.
+func checkPersistent(dir string) []fault.Finding {
 	if !disk.InMemory(dir) {
 		return nil
 	}
@@ -100,12 +103,12 @@ func checkLasting(dir string) []fault.Finding {
 	return []fault.Finding{f}
 }
 
-// checkJournalDir looks at the place of a journal that is outside of the data directory.
+// checkJournalDir checks the directory of a journal that is outside of the data directory.
 func (d Dir) checkJournalDir(place string) []fault.Finding {
 	if place == "" {
 		return nil
 	}
-	dir, _ := existing(place)
+	dir, _ := nearestExisting(place)
 	f := fault.NewFinding("journal directory", place)
 	inUse := filepath.Dir(journal.Dir(d.Path)) == filepath.Clean(place)
 	if _, err := timeSyncs(dir); err != nil {
@@ -115,10 +118,10 @@ func (d Dir) checkJournalDir(place string) []fault.Finding {
 		f.Note = fmt.Sprintf("writes would wait for etcd: the journal needs %d MiB, so free some space",
 			2*journal.Size>>20)
 	}
-	return append([]fault.Finding{f}, checkLasting(dir)...)
+	return append([]fault.Finding{f}, checkPersistent(dir)...)
 }
 
-// timeSyncs are what single synced writes took, the shortest first.
+// timeSyncs times a series of synced writes, and returns the durations in ascending order.
 func timeSyncs(dir string) ([]time.Duration, error) {
 	file, err := os.CreateTemp(dir, ".probe-")
 	if err != nil {
@@ -126,8 +129,8 @@ func timeSyncs(dir string) ([]time.Duration, error) {
 	}
 	defer func() { _ = os.Remove(filepath.Join(dir, filepath.Base(file.Name()))) }()
 	defer file.Close()
-	took := make([]time.Duration, 0, syncs)
-	for range syncs {
+	took := make([]time.Duration, 0, syncSamples)
+	for range syncSamples {
 		start := time.Now()
 		if _, err := file.Write(make([]byte, 4<<10)); err != nil {
 			return nil, err
@@ -151,8 +154,8 @@ func Free(dir string) (int64, error) {
 }
 
 // CheckRoom returns an error if the disk is too full for etcd to start with the data in d. It tries to allocate the
-// space, because the free space of a file system says nothing about quotas and reserved blocks. Any other trouble is
-// left to the start, which explains it.
+// space, because the free space of a file system does not reflect quotas and reserved blocks. It ignores any other
+// error, which etcd's start will explain.
 func (d Dir) CheckRoom() error {
 	needed := files.Room(d.Etcd())
 	if needed == 0 {

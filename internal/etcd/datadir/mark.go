@@ -22,13 +22,16 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file keeps two marker files in etcd's directory, which carry a decision over to the next start: that the data is
+// damaged, or that it no longer belongs to the quorum.
+
 // damagedMark is a file in etcd's directory that contains the finding of the check that stopped the member.
 const damagedMark = "DAMAGED"
 
 // ErrDiffers is damage that only the other members can see. Its text is stored in the mark, and must not change.
 var ErrDiffers = fmt.Errorf("%w: it differs", record.ErrDamaged)
 
-// MarkDamaged leaves a finding for the next start, which Examine reports unless the data is intact by then.
+// MarkDamaged stores a finding for the next start. Examine then reports it, unless the data is intact by then.
 func MarkDamaged(dataDir string, finding error) error {
 	return disk.Replace(filepath.Join(dataDir, "etcd", damagedMark), []byte(finding.Error()+"\n"))
 }
@@ -45,12 +48,12 @@ func (d Dir) reviewMark() (finding string, err error) {
 		return "", fault.Dir(d.Etcd(), err)
 	}
 	finding = cmp.Or(strings.TrimSpace(string(mark)), record.ErrDamaged.Error())
-	var void bool
+	var obsolete bool
 	err = d.Inspect(func(f *files.Files) error {
-		void = len(f.Members()) == 1 || !strings.HasPrefix(finding, ErrDiffers.Error()) && d.isIntact(f)
+		obsolete = len(f.Members()) == 1 || !strings.HasPrefix(finding, ErrDiffers.Error()) && d.isIntact(f)
 		return nil
 	})
-	if err != nil || !void {
+	if err != nil || !obsolete {
 		return finding, nil //nolint:nilerr // files that cannot be checked do not refute the finding
 	}
 	if err := os.Remove(name); err != nil {
@@ -88,7 +91,7 @@ func (s Keys) Load(_ context.Context, each func(store.KV) error) (rev store.Revi
 	return rev, err
 }
 
-// retiredMark is a file in etcd's directory that says why the data must not be served again.
+// retiredMark is a file in etcd's directory that records why the data must not be served again.
 const retiredMark = "RETIRED"
 
 // Retire records that d's data does not belong to the quorum.

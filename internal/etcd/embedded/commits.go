@@ -13,16 +13,17 @@ import (
 const (
 	flushesPerCommit  = 100
 	minCommitInterval = 100 * time.Millisecond // etcd's default
-	maxCommitInterval = time.Minute            // etcd's own timer keeps this
+	maxCommitInterval = time.Minute            // enforced by etcd's own timer
 )
 
-// commits is the state of commitRegularly.
-type commits struct {
+// committer holds the state of commitRegularly.
+type committer struct {
 	flush func() time.Duration
 	mu    sync.Mutex // held during a commit
 }
 
-// commitRegularly runs until s stops. A change of the members does not wait, because package files does not replay it.
+// commitRegularly commits the database until s stops. It commits a membership change without the usual delay, because
+// package files does not replay those from the WAL.
 func (s *Server) commitRegularly() {
 	var (
 		index   uint64
@@ -50,9 +51,9 @@ func (s *Server) commit() {
 	s.server.Backend().ForceCommit()
 }
 
-// await keeps a database that the leader's has replaced open until the current commit has ended. A commit after it is
-// closed would be fatal.
-func (c *commits) await() bool {
+// await is a hook that runs before etcd closes a database that a snapshot from the leader has replaced. It waits for
+// the current commit to end, because a commit on a closed database would be fatal.
+func (c *committer) await() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return true

@@ -28,7 +28,7 @@ type slowMember struct {
 	mute   bool   // it exchanges no raft messages with a learner until MendPeer
 }
 
-// startSlowMember founds a cluster, or joins that of leader as a learner.
+// startSlowMember bootstraps a cluster, or joins leader's cluster as a learner.
 func startSlowMember(t *testing.T, leader *slowMember) *slowMember {
 	m := &slowMember{t: t, port: httptest.NewUnstartedServer(nil), check: func() {}}
 	t.Cleanup(m.port.Close)

@@ -18,23 +18,23 @@ import (
 const (
 	embeddedQuota  = 8 << 30  // bytes; etcd advises against more
 	embeddedTxnOps = 16384    // far above any batch
-	embeddedBytes  = 10 << 20 // a request; etcd warns about more
+	embeddedBytes  = 10 << 20 // the size of a request; etcd warns about more
 
-	// raft keeps this many applied entries for members that lag, of which there
-	// are none; 0 would mean etcd's default. It drops the others a hundred at a
-	// time, each of them one batch.
+	// catchUpEntries is how many applied entries a standalone server's raft keeps for lagging members. It has no such
+	// members, but 0 would mean etcd's default. Raft drops the other entries a hundred at a time, and each entry is one
+	// batch.
 	catchUpEntries = 1
-	// entriesOnDisk is how many entries a start reads back at most, into memory.
+	// entriesOnDisk is the most entries that a standalone server reads back into memory when it starts.
 	entriesOnDisk = 1000
-	// clusterEntries are both, where there are others: one that was away for a
-	// few seconds goes on with the log, after that with the whole database.
+	// clusterEntries replaces both of these for a member of a cluster. A member that was down for a few seconds catches
+	// up from the log. After a longer time, it receives the whole database.
 	clusterEntries = 1000
 
 	// heartbeatsPerElection is how many heartbeats fit into the election timeout. etcd requires five.
 	heartbeatsPerElection = 8
 )
 
-// Config says how to run an etcd.
+// Config describes how to run an etcd.
 type Config struct {
 	Dir string // etcd's own directory
 	// Quota, MaxBuffer and UnsafeNoSync are as in backend.EmbeddedConfig.
@@ -43,19 +43,20 @@ type Config struct {
 	UnsafeNoSync bool
 	// Journal means that writes arrive in bulk, from a journal.
 	Journal bool
-	// Cluster is nil for an etcd that is alone, and has no port.
+	// Cluster is nil for a standalone etcd, which has no port.
 	Cluster *Cluster
 	// Flush, if set, returns how long a flush of Dir's disk takes now. It decides how often the database is committed.
 	Flush func() time.Duration
 	// Survive makes this member the only one of its cluster.
 	Survive bool
-	// MaySend, if set, is asked before a raft snapshot is completed. If it says no, the receiver installs nothing.
-	// The database then stays locked against closing and defragmenting, so only a server that stops may say no.
+	// MaySend, if set, is called before a raft snapshot is completed. If it returns false, the receiver installs
+	// nothing. The database then stays locked against closing and defragmenting, so only a server that is stopping may
+	// return false.
 	MaySend func(*Server) bool
 	Log     zerolog.Logger
 }
 
-// Cluster is a member's place among the others. Members, Token and Join count only if Config.Dir is new.
+// Cluster describes a member and its peers. Members, Token and Join count only if Config.Dir is new.
 type Cluster struct {
 	Name    string
 	URLs    types.URLs
@@ -82,7 +83,7 @@ func (c Config) etcdConfig() *embed.Config {
 		cfg.BackendBatchInterval = maxCommitInterval
 	}
 	if c.Cluster == nil {
-		configureAlone(cfg)
+		configureStandalone(cfg)
 	} else {
 		c.Cluster.configure(cfg)
 	}
@@ -99,24 +100,23 @@ func (c *Cluster) configure(cfg *embed.Config) {
 		cfg.ClusterState = embed.ClusterStateFlagExisting
 	}
 	// With the strict check, etcd refuses membership changes for 5 s after any member connects. The check is not
-	// needed: a learner is harmless, and package reconfig asks the others whether they would still be a majority.
+	// needed: a learner is harmless, and package member asks the others whether they would still be a majority.
 	cfg.StrictReconfigCheck = false
 	cfg.ElectionMs = uint(timeouts.Election.Milliseconds())
 	cfg.TickMs = cfg.ElectionMs / heartbeatsPerElection
-	// The advance can make a new leader step down. Package succession hurries the first election instead.
+	// Advancing the election ticks can make a new leader step down. Package member hurries the first election instead.
 	cfg.InitialElectionTickAdvance = false
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = clusterEntries, clusterEntries
 }
 
-// configureAlone makes cfg that of a member without a port.
-func configureAlone(cfg *embed.Config) {
+// configureStandalone configures cfg for a standalone server, which has no port.
+func configureStandalone(cfg *embed.Config) {
 	cfg.Name = bootstrap.DefaultName
-	// A member has a peer URL by which others would know it; alone it needs no
-	// listener there.
+	// etcd requires a peer URL, but a standalone server does not have to listen there.
 	peer := url.URL{Scheme: "http", Host: bootstrap.NoAddress}
 	cfg.AdvertisePeerUrls = []url.URL{peer}
 	cfg.InitialCluster = cfg.Name + "=" + peer.String()
-	// Only looked at when the directory is new: a new one is a new cluster id.
+	// etcd reads the token only if the directory is new. So each new directory gets a new cluster ID.
 	cfg.InitialClusterToken = rand.Text()
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = entriesOnDisk, catchUpEntries
 }

@@ -16,15 +16,16 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/files"
 )
 
-// pollInterval is the time between two looks at something in etcd that sends no signal. It is much shorter than the
+// pollInterval is the time between two checks of a state in etcd that has no notification. It is much shorter than the
 // pause between two snapshots for the same member, which lasts until the next heartbeat.
 const pollInterval = 10 * time.Millisecond
 
-// defragmentation keeps a defragmentation and a raft snapshot apart.
+// defragmentation keeps a defragmentation and a raft snapshot from running at the same time.
 //
-// etcd locks the database for a defragmentation, and then waits for all read transactions. That of a snapshot lasts
-// for the whole transfer, and until Config.MaySend has read the database. So the two would wait for each other.
-// etcd's lock keeps new snapshots out. With that lock held, a hook looks for an earlier one, and backs out if need be.
+// etcd locks the database for a defragmentation, and then waits for all read transactions. A snapshot's read
+// transaction lasts for the whole transfer, and until Config.MaySend has read the database. So the two would deadlock.
+// etcd's lock keeps new snapshots out. With that lock held, a hook checks for an earlier snapshot, and aborts the
+// defragmentation if there is one.
 type defragmentation struct {
 	file atomic.Pointer[bbolt.DB] // the one that is about to be defragmented
 }
@@ -32,8 +33,8 @@ type defragmentation struct {
 // readers counts the file's read transactions, apart from the one that etcd always keeps. It is -1 for a closed file.
 func (d *defragmentation) readers() int { return d.file.Load().Stats().OpenTxN - 1 }
 
-// proceeds is the hook. It runs while etcd holds all locks of the database, and has not changed anything yet.
-func (d *defragmentation) proceeds() bool { return d.readers() == 0 }
+// mayProceed is the hook. It runs while etcd holds all locks of the database, and has not changed anything yet.
+func (d *defragmentation) mayProceed() bool { return d.readers() == 0 }
 
 // defragment copies the database without its free pages. It first waits, without a lock, until no snapshot is open.
 // ctx bounds only that wait. It must not be called concurrently.
@@ -53,7 +54,7 @@ func (s *Server) defragment(ctx context.Context) error {
 
 var errBackedOut = errors.New("a snapshot was opened before the database was locked")
 
-// tryDefragment defragments, unless the hook objects.
+// tryDefragment defragments, unless the hook aborts it.
 func (s *Server) tryDefragment() error {
 	ended := make(chan error, 1)
 	go func() {
@@ -68,10 +69,10 @@ func (s *Server) tryDefragment() error {
 	for _, name := range copies {
 		_ = os.Remove(filepath.Join(dir, name)) // otherwise etcd does that at its next start
 	}
-	return cmp.Or(s.crashes.why(), errBackedOut)
+	return cmp.Or(s.crashes.firstCrash(), errBackedOut)
 }
 
-// file returns the open database. Only a snapshot of etcd's reveals it.
+// file returns the open bbolt database. etcd exposes it only through a snapshot.
 func (s *Server) file() *bbolt.DB {
 	s.commits.mu.Lock() // taking a snapshot commits
 	defer s.commits.mu.Unlock()

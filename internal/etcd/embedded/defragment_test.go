@@ -144,13 +144,13 @@ func TestFullDatabaseIsRelievedBetweenSnapshots(t *testing.T) {
 	var relieving sync.WaitGroup
 	t.Cleanup(relieving.Wait)
 	relieving.Go(func() {
-		for timeouts.Sleep(t.Context(), pollInterval) == nil && len(maintenance.nospace()) > 0 {
+		for timeouts.Sleep(t.Context(), pollInterval) == nil && len(maintenance.nospaceAlarms()) > 0 {
 			maintenance.checkSpace(t.Context())
 		}
 	})
 	poll.Until(t, time.Minute, "its turn", func() bool { return leader.defragmentation.file.Load() != nil })
 	leader.release()
-	poll.Until(t, time.Minute, "room", func() bool { return len(maintenance.nospace()) == 0 })
+	poll.Until(t, time.Minute, "room", func() bool { return len(maintenance.nospaceAlarms()) == 0 })
 	leader.put(1)
 	leader.awaitChecks(leader.checks.Load() + 1) // the member still asks
 }

@@ -28,14 +28,14 @@ import (
 type direct struct {
 	pb.KVClient
 	server    *etcdserver.EtcdServer
-	crashes   *crashes
+	crashes   *crashHandler
 	quota     int64 // of the database file, in bytes
 	costs     storage.Quota
 	reads     chan struct{}  // has an element for each read under way
 	abandoned sync.WaitGroup // the reads whose callers have given up; etcd must not close under them
 }
 
-func newDirect(server *etcdserver.EtcdServer, c *crashes) *direct {
+func newDirect(server *etcdserver.EtcdServer, c *crashHandler) *direct {
 	return &direct{
 		crashes:  c,
 		reads:    make(chan struct{}, maxReads),

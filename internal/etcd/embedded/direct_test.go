@@ -10,7 +10,7 @@ import (
 
 func TestReadEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &direct{crashes: &crashes{happened: make(chan struct{})}, reads: make(chan struct{}, 2)}
+		d := &direct{crashes: &crashHandler{happened: make(chan struct{})}, reads: make(chan struct{}, 2)}
 		disk, calls := make(chan struct{}), make(chan struct{}, 5)
 		for range cap(calls) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -25,8 +25,8 @@ func TestReadEndsWithItsContext(t *testing.T) {
 		close(disk)
 		d.abandoned.Wait()
 		if _, err := read(t.Context(), d, func() (int, error) { panic("a bad page") }); err == nil ||
-			d.crashes.why() == nil {
-			t.Errorf("read of a bad page = %v, with the crash %v; want both", err, d.crashes.why())
+			d.crashes.firstCrash() == nil {
+			t.Errorf("read of a bad page = %v, with the crash %v; want both", err, d.crashes.firstCrash())
 		}
 	})
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestHealthyFiles checks that no mix of puts, deletions, leases and compactions is mistaken for damage.
-func TestHealthyFiles(t *testing.T) {
+// TestHealthyFilesAreNotMistakenForDamage checks that no mix of puts, deletions, leases and compactions is mistaken for
+// damage.
+func TestHealthyFilesAreNotMistakenForDamage(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	t.Parallel()
 	e, random := bareEtcd(t), rand.New(rand.NewPCG(1, 1))

@@ -10,42 +10,43 @@ import (
 	"github.com/hquorum/hquorum/internal/etcd/bootstrap"
 )
 
-// Check asks another member something, and returns an error unless the answer is yes. It returns when ctx ends.
+// Check tests a condition of another member, and returns an error unless it holds. It returns when ctx ends.
 type Check func(context.Context, bootstrap.Member) error
 
-// HandOver hands leadership to a voter that suits, if this member has it. It asks all at once, so that a silent one
-// delays nothing. It reports whether another member is the leader afterwards.
-func (m *Maintenance) HandOver(ctx context.Context, suits Check) bool {
+// HandOver transfers leadership to a voter that passes the check, if this member is the leader. It checks all voters
+// concurrently, so that a silent one delays nothing. It reports whether another member is the leader afterwards.
+func (m *Maintenance) HandOver(ctx context.Context, check Check) bool {
 	if m.leads() {
-		m.moveLeader(ctx, suits)
+		m.moveLeader(ctx, check)
 	}
 	return !m.leads() && m.etcd.Leader() != ""
 }
 
-func (m *Maintenance) moveLeader(ctx context.Context, suits Check) {
+func (m *Maintenance) moveLeader(ctx context.Context, check Check) {
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 	others := m.etcd.OtherVoters()
-	heirs := make(chan string, len(others)) // "" for a member that does not suit
+	successors := make(chan string, len(others)) // "" for a member that fails the check
 	for _, other := range others {
 		asking.Go(func() {
-			if err := suits(ctx, other); err != nil {
+			if err := check(ctx, other); err != nil {
 				other.ID = ""
 			}
-			heirs <- other.ID
+			successors <- other.ID
 		})
 	}
 	for i := 0; i < len(others) && m.leads(); i++ {
-		if heir := <-heirs; heir != "" && m.leads() {
-			m.transfer(ctx, heir)
+		if successor := <-successors; successor != "" && m.leads() {
+			m.transfer(ctx, successor)
 		}
 	}
 }
 
-// transfer returns when there is a new leader, whoever that is. etcd would keep waiting for heir.
-func (m *Maintenance) transfer(ctx context.Context, heir string) {
+// transfer asks raft to make successor the leader. It returns as soon as any member is the new leader, whereas etcd
+// would keep waiting for successor.
+func (m *Maintenance) transfer(ctx context.Context, successor string) {
 	limited, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
 	changed := m.etcd.LeaderChanged()
@@ -57,9 +58,9 @@ func (m *Maintenance) transfer(ctx context.Context, heir string) {
 		case <-limited.Done():
 		}
 	})
-	err := m.server.MoveLeader(limited, uint64(m.server.MemberID()), parseID(heir))
+	err := m.server.MoveLeader(limited, uint64(m.server.MemberID()), parseID(successor))
 	if err != nil && !errors.Is(limited.Err(), context.Canceled) && ctx.Err() == nil {
-		m.log.Warn().Err(err).Str("to", heir).Msg("cannot hand over leadership; will retry")
+		m.log.Warn().Err(err).Str("to", successor).Msg("cannot hand over leadership; will retry")
 	}
 	cancel()
 	watching.Wait()

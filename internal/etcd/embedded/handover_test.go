@@ -61,7 +61,8 @@ func startThree(t *testing.T) []*testMember {
 		t.Fatal(err)
 	}
 	first := awaitLeader(t, all...)
-	return append([]*testMember{first}, slices.DeleteFunc(slices.Clone(all), func(m *testMember) bool { return m == first })...)
+	rest := slices.DeleteFunc(slices.Clone(all), func(m *testMember) bool { return m == first })
+	return append([]*testMember{first}, rest...)
 }
 
 func awaitLeader(t *testing.T, among ...*testMember) *testMember {
@@ -93,7 +94,7 @@ func (m *testMember) put(key string, bytes int) {
 	})
 }
 
-// The lock is so new that the member's greeting does not show it, as with a release whose greeting never does.
+// The lock is so new that the member's handshake does not show it, as with an older release whose handshake never does.
 func TestLockedMemberIsNoHeir(t *testing.T) {
 	all := startThree(t)
 	leader, locked, sound := all[0], all[1], all[2]
@@ -102,7 +103,7 @@ func TestLockedMemberIsNoHeir(t *testing.T) {
 		term := leader.Etcd.Term()
 		resign := leader.Poller.Quorum.Resign
 		poll.Until(t, time.Minute, "a handover", func() bool { resign(); return !leader.Etcd.Leads() })
-		if heir := awaitLeader(t, locked, sound); heir == locked && heir.Etcd.Term() == term+1 {
+		if successor := awaitLeader(t, locked, sound); successor == locked && successor.Etcd.Term() == term+1 {
 			t.Fatal("the locked member leads; want the sound one")
 		}
 		leader, sound = sound, leader
@@ -117,7 +118,7 @@ func TestLockedMemberIsNoHeir(t *testing.T) {
 	}
 }
 
-func TestLeaderStopsWithoutHeir(t *testing.T) {
+func TestLeaderStopsWithoutASuccessor(t *testing.T) {
 	all := startThree(t)
 	term := all[0].Etcd.Term()
 	all[1].lock()

@@ -6,6 +6,9 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
+// This file runs hquorum's code inside etcd, at the moment when etcd logs a certain message. Start installs the hooks,
+// and messages.go has their messages.
+
 // hook is a zapcore.Core that runs code when etcd logs a message. At some points, etcd offers no other way in.
 type hook struct {
 	zapcore.Core
@@ -42,8 +45,8 @@ type snapshotGate struct {
 	server  atomic.Pointer[Server] // nil until etcd has started
 }
 
-// opens reports whether a snapshot may be completed. A crash forbids that, because damage may be its cause.
-func (g *snapshotGate) opens() bool {
+// allows reports whether a snapshot may be completed. A crash forbids that, because damage may be its cause.
+func (g *snapshotGate) allows() bool {
 	s := g.server.Load()
-	return s == nil || (g.maySend == nil || g.maySend(s)) && s.crashes.why() == nil
+	return s == nil || (g.maySend == nil || g.maySend(s)) && s.crashes.firstCrash() == nil
 }

@@ -37,7 +37,7 @@ func TestCrashedMemberCompletesNoSnapshot(t *testing.T) {
 	}
 }
 
-// A check may outlast the receiver's patience. The leader must then release the snapshot, or it could neither reuse
+// A check may outlast the receiver's timeout. The leader must then release the snapshot, or it could neither reuse
 // pages nor defragment.
 func TestLateSnapshotIsReleased(t *testing.T) {
 	suite.In(t, suite.Quick) // not Race: when a transfer breaks, etcd's exactReadCloser races on its count of bytes

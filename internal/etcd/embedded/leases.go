@@ -14,16 +14,16 @@ import (
 
 // Leases returns a client like Conn's, whose renewals need not wait for a slow disk. A leader whose raft has waited for
 // the disk renews a lease only after a linearizable read, which may outlast the lease. That read only proves that it
-// still leads. So it is skipped if unopposed returns true, which must mean that no other member had been elected when
-// unopposed was called. A later leader restarts all leases.
-func (s *Server) Leases(unopposed func(context.Context) bool) pb.LeaseClient {
-	return adapter.LeaseServerToLeaseClient(leases{v3rpc.NewQuotaLeaseServer(s.server), s, unopposed})
+// still leads. So the read is skipped if stillLeader returns true, which must mean that no other member had been
+// elected when stillLeader was called. A later leader restarts all leases.
+func (s *Server) Leases(stillLeader func(context.Context) bool) pb.LeaseClient {
+	return adapter.LeaseServerToLeaseClient(leases{v3rpc.NewQuotaLeaseServer(s.server), s, stillLeader})
 }
 
 type leases struct {
 	pb.LeaseServer
-	server    *Server
-	unopposed func(context.Context) bool
+	server      *Server
+	stillLeader func(context.Context) bool
 }
 
 // LeaseKeepAlive implements pb.LeaseServer.
@@ -31,14 +31,15 @@ func (l leases) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error {
 	return l.LeaseServer.LeaseKeepAlive(renewals{stream, l})
 }
 
-// renew renews a lease with the handler at which a leader serves its followers. It returns nil if it has not.
+// renew renews a lease with the handler at which a leader serves its followers. It returns nil if the request must go
+// to etcd instead.
 func (l leases) renew(ctx context.Context, r *pb.LeaseKeepAliveRequest) *pb.LeaseKeepAliveResponse {
-	if !l.server.Leads() || !l.unopposed(ctx) {
+	if !l.server.Leads() || !l.stillLeader(ctx) {
 		return nil
 	}
 	body, _ := proto.Marshal(r) // it only has a number
 	request, _ := http.NewRequestWithContext(ctx, http.MethodPost, leasehttp.LeasePrefix, bytes.NewReader(body))
-	var got reply
+	var got responseBuffer
 	l.server.server.LeaseHandler().ServeHTTP(&got, request)
 	renewed := &pb.LeaseKeepAliveResponse{}
 	if got.failed || proto.Unmarshal(got.Bytes(), renewed) != nil {
@@ -71,14 +72,14 @@ func (s renewals) Recv() (*pb.LeaseKeepAliveRequest, error) {
 	}
 }
 
-// reply is an http.ResponseWriter in memory.
-type reply struct {
+// responseBuffer is an http.ResponseWriter in memory.
+type responseBuffer struct {
 	bytes.Buffer
 	failed bool
 }
 
 // Header implements http.ResponseWriter.
-func (*reply) Header() http.Header { return http.Header{} }
+func (*responseBuffer) Header() http.Header { return http.Header{} }
 
 // WriteHeader implements http.ResponseWriter.
-func (r *reply) WriteHeader(status int) { r.failed = status != http.StatusOK }
+func (r *responseBuffer) WriteHeader(status int) { r.failed = status != http.StatusOK }

@@ -19,7 +19,7 @@ func TestOnlyAnUnopposedLeaderRenewsWithoutEtcdsCheck(t *testing.T) {
 			m.must(stream.Send(&pb.LeaseKeepAliveRequest{ID: id}))
 			got, err := stream.Recv()
 			m.must(err)
-			// Only etcd's own answers name the member. It alone says that a lease is gone.
+			// Only etcd's own responses name the member. Only etcd reports that a lease is gone.
 			byEtcd, wantByEtcd := got.Header.MemberId != 0, !unopposed || ttl == 0
 			if got.ID != id || got.TTL != ttl || got.Header.ClusterId != m.ClusterID() || byEtcd != wantByEtcd {
 				t.Errorf("unopposed = %t: got %v; want lease %d with a TTL of %d, from etcd: %t",

@@ -21,6 +21,8 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
+// This file compacts and defragments the database of an embedded etcd, and recovers from a NOSPACE alarm.
+
 const (
 	sampleInterval = time.Second
 	// compactionDelay is how long etcd sleeps between two steps of a compaction.
@@ -45,22 +47,25 @@ func compactionKeys(c Config) int {
 // cluster only the leader compacts, for all members. An idle server does no work.
 type Maintenance struct {
 	etcd   *Server
-	server *etcdserver.EtcdServer // etcd's
+	server *etcdserver.EtcdServer // the same as etcd.server
 	others Others
 	quota  int64 // of the database file, in bytes
 	turn   time.Duration
 	log    zerolog.Logger
 
-	growth         growth
-	alarmSince     time.Time // zero if there is no alarm
-	defragmentedAt int64     // the revision at the last defragmentation because of an alarm
-	lastTidied     time.Time // the last defragmentation that was not urgent
-	problem        fault.Latest
+	// The next four fields have no lock. Only MakeRoom and Run use them, and these must not run concurrently.
+	growth            growth
+	alarmSince        time.Time // when the current NOSPACE alarm was first seen; zero if there is none
+	defragmentedAt    int64     // the revision at the last defragmentation because of an alarm
+	lastRoutineDefrag time.Time // the last defragmentation without an alarm, or else the start
+
+	// problem is the result of Trouble. It is nil whenever alarmSince is zero. Any goroutine may read it.
+	problem fault.Latest
 }
 
-// Others is how a member learns about the other members. It is not used while there are none.
+// Others has the checks that Maintenance applies to the other members. They are not called while there are none.
 type Others struct {
-	// Present passes if a member answers, and does not hang.
+	// Present passes if a member responds, and does not hang.
 	Present Check
 	// Works passes if a member could lead now.
 	Works Check
@@ -70,7 +75,7 @@ type Others struct {
 func NewMaintenance(s *Server, others Others, turn time.Duration, log zerolog.Logger) *Maintenance {
 	return &Maintenance{
 		etcd: s, server: s.server, others: others, quota: s.kv.quota, turn: cmp.Or(turn, turnInterval), log: log,
-		growth: newGrowth(s.kv.quota), lastTidied: time.Now(),
+		growth: newGrowth(s.kv.quota), lastRoutineDefrag: time.Now(),
 	}
 }
 
@@ -144,16 +149,15 @@ func inTurn(now time.Time, turn time.Duration, rank, members int) bool {
 const (
 	// smallDatabase is defragmented in about a second.
 	smallDatabase = 128 << 20 // bytes
-	// tidyInterval is the time between two defragmentations that are not urgent.
-	tidyInterval = time.Hour
-	// maxAlarmRounds is how many times each member has had its turn to defragment when the
-	// database is called full.
+	// routineDefragInterval is the time between two defragmentations that are not urgent.
+	routineDefragInterval = time.Hour
+	// maxAlarmRounds is how many turns to defragment each member gets before the database is declared full.
 	maxAlarmRounds = 2
 )
 
-// worthDefragmenting reports whether a file of size bytes with inUse in use is worth a
-// defragmentation, during which its member answers nothing: it is near its quota, or it is
-// mostly free pages and the rest is small. soon is for the former.
+// worthDefragmenting reports whether to defragment a file of size bytes, of which inUse are in use. Its member serves
+// nothing meanwhile, so there are only two reasons: the file is near its quota, or it is mostly free pages and the rest
+// is small. soon is true for the first reason.
 func worthDefragmenting(size, inUse, quota int64) (worth, soon bool) {
 	free := size - inUse
 	if size >= quota/4*3 && free >= size/4 {
@@ -164,7 +168,7 @@ func worthDefragmenting(size, inUse, quota int64) (worth, soon bool) {
 
 // checkSpace keeps the file within its quota, and gives free pages back to the disk.
 func (m *Maintenance) checkSpace(ctx context.Context) {
-	if alarms := m.nospace(); len(alarms) > 0 {
+	if alarms := m.nospaceAlarms(); len(alarms) > 0 {
 		m.relieveFullDatabase(ctx, alarms)
 		return
 	}
@@ -175,7 +179,8 @@ func (m *Maintenance) checkSpace(ctx context.Context) {
 	}
 	be := m.server.Backend()
 	worth, soon := worthDefragmenting(be.Size(), be.SizeInUse(), m.quota)
-	if !worth || !soon && (!m.growth.quiet || time.Since(m.lastTidied) < tidyInterval) || !m.myTurn(time.Now()) {
+	if !worth || !soon && (!m.growth.quiet || time.Since(m.lastRoutineDefrag) < routineDefragInterval) ||
+		!m.myTurn(time.Now()) {
 		return
 	}
 	if !m.mayPause(ctx) {
@@ -184,44 +189,47 @@ func (m *Maintenance) checkSpace(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sampleInterval) // after that, the others must be asked again
 	defer cancel()
 	if tried := m.defragment(ctx); tried {
-		m.lastTidied = time.Now()
+		m.lastRoutineDefrag = time.Now()
 	}
 }
 
-// nospace are the alarms of members that are at their quota. While there is one,
-// etcd takes no puts.
-func (m *Maintenance) nospace() []*pb.AlarmMember {
+// nospaceAlarms returns the alarms of the members that have reached their quota. While there is one, etcd accepts no
+// puts.
+func (m *Maintenance) nospaceAlarms() []*pb.AlarmMember {
 	return slices.DeleteFunc(m.server.Alarms(), func(a *pb.AlarmMember) bool { return a.Alarm != pb.AlarmType_NOSPACE })
 }
 
-// relieveFullDatabase makes room and disarms this member's alarm when there is some. Writes
-// are refused meanwhile, so it does not wait for members that are away or hang.
+// relieveFullDatabase makes room and disarms this member's alarm when there is some. Writes are refused meanwhile, so
+// it does not wait for members that are down or hang.
 func (m *Maintenance) relieveFullDatabase(ctx context.Context, alarms []*pb.AlarmMember) {
 	be := m.server.Backend()
 	if m.alarmSince.IsZero() {
 		m.alarmSince = time.Now()
 	}
 	if !m.hasRoom() && !errors.Is(m.problem.Get(), fault.ErrFull) {
-		m.report(fmt.Errorf("the database has reached its quota of %d MiB: writes are refused until its history is dropped", m.quota>>20))
+		m.report(fmt.Errorf(
+			"the database has reached its quota of %d MiB: writes are refused until its history is dropped",
+			m.quota>>20))
 	}
 	rev := m.server.KV().Rev()
 	if m.leads() && m.server.KV().FirstRev() < rev {
 		m.compact(ctx, rev, true)
 	}
 	m.etcd.commit() // which counts the bytes in use
-	// A file that is made smaller before the history is dropped has room for a few
-	// writes only. It is copied at least once thereafter: what is deleted counts as in
-	// use for a while.
+	// A file that is defragmented before the history is compacted has room for only a few writes. So it is defragmented
+	// at least once after the compaction, because deleted data counts as in use for a while.
 	members := len(m.server.Cluster().Members())
 	dropped := m.server.KV().FirstRev() >= rev
 	worth := m.defragmentedAt != rev || be.Size()-be.SizeInUse() >= m.quota/10
-	if (dropped || time.Since(m.alarmSince) > time.Duration(members)*m.turn) && worth && !m.hasRoom() && m.myTurn(time.Now()) {
+	if (dropped || time.Since(m.alarmSince) > time.Duration(members)*m.turn) && worth && !m.hasRoom() &&
+		m.myTurn(time.Now()) {
 		m.defragmentedAt = rev
-		m.HandOver(ctx, m.others.Works) // then it opens no further snapshot
-		m.defragment(ctx)               // it may outwait its turn, or a lagging member could keep it from ever starting
+		m.HandOver(ctx, m.others.Works) // a follower opens no further snapshots
+		m.defragment(ctx)               // may wait beyond its turn, or a lagging member could block it forever
 	}
 	if !m.hasRoom() {
-		if members == 1 && dropped && m.defragmentedAt == rev || time.Since(m.alarmSince) > time.Duration(maxAlarmRounds*members)*m.turn {
+		if members == 1 && dropped && m.defragmentedAt == rev ||
+			time.Since(m.alarmSince) > time.Duration(maxAlarmRounds*members)*m.turn {
 			m.report(fmt.Errorf("%w: %d MiB in use of a quota of %d MiB, and none of it is history; "+
 				"start with a larger --etcd-quota", fault.ErrFull, be.SizeInUse()>>20, m.quota>>20))
 		}
@@ -253,11 +261,11 @@ func (m *Maintenance) nameOf(id types.ID) string {
 	return id.String()
 }
 
-// hasRoom: the file is so far below the quota that puts may be taken again.
+// hasRoom reports whether the file is far enough below the quota to accept puts again.
 func (m *Maintenance) hasRoom() bool { return m.server.Backend().Size() < m.quota/10*9 }
 
-// mayDisarm reports whether this member disarms the alarm of one: its own, and the leader
-// also those of members that are away or hang.
+// mayDisarm reports whether this member may disarm the alarm of the member id. Each member disarms its own alarm, and
+// the leader also disarms those of members that are down or hang.
 func (m *Maintenance) mayDisarm(ctx context.Context, id types.ID) bool {
 	if id == m.server.MemberID() || !m.leads() {
 		return id == m.server.MemberID()
@@ -274,7 +282,7 @@ func (m *Maintenance) report(err error) {
 	m.problem.Set(fault.NoSpace{Reason: err})
 }
 
-// defragment copies the file without its free pages. The member answers nothing meanwhile. The result is false if ctx
+// defragment copies the file without its free pages. The member serves nothing meanwhile. The result is false if ctx
 // has ended while a snapshot was open.
 func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	be, start := m.server.Backend(), time.Now()
@@ -296,15 +304,15 @@ func (m *Maintenance) defragment(ctx context.Context) (tried bool) {
 	return true
 }
 
-// MakeRoom waits at the start until the database takes writes. One of several members only begins with that, and leaves
-// the rest to Run: the others may be full until they are restarted with a larger quota, one at a time.
+// MakeRoom waits at startup until the database accepts writes. A member of a cluster only begins that work, and leaves
+// the rest to Run, because the other members may stay full until they are restarted with a larger quota, one at a time.
 func (m *Maintenance) MakeRoom(ctx context.Context) error {
-	for len(m.nospace()) > 0 {
+	for len(m.nospaceAlarms()) > 0 {
 		m.checkSpace(ctx)
 		if err := m.problem.Get(); errors.Is(err, fault.ErrFull) {
 			return err
 		}
-		if len(m.nospace()) == 0 || len(m.server.Cluster().Members()) > 1 {
+		if len(m.nospaceAlarms()) == 0 || len(m.server.Cluster().Members()) > 1 {
 			break
 		}
 		if err := timeouts.Sleep(ctx, sampleInterval); err != nil {

@@ -13,8 +13,8 @@ import (
 
 const mib = 1 << 20
 
-// TestGrowth checks when a compaction is due, and up to which revision.
-func TestGrowth(t *testing.T) {
+// Each case checks when a compaction is due, and up to which revision.
+func TestCompactionIsDueOnlyAfterEnoughGrowth(t *testing.T) {
 	type step struct {
 		revision, inUse int64 // MiB
 		upTo            int64 // 0: no compaction
@@ -23,20 +23,27 @@ func TestGrowth(t *testing.T) {
 		quota int64 // MiB
 		steps []step
 	}{
-		"at rest":                   {8192, []step{{100, 500, 0}, {100, 500, 0}, {100, 500, 0}, {100, 500, 0}, {100, 500, 0}, {100, 500, 0}}},
-		"too little":                {8192, []step{{1, 1, 0}, {2, 16, 0}, {3, 16, 0}, {4, 16, 0}, {5, 16, 0}, {6, 16, 0}}},
+		"at rest": {8192, []step{{100, 500, 0}, {100, 500, 0}, {100, 500, 0}, {100, 500, 0},
+			{100, 500, 0}, {100, 500, 0}}},
+		"too little": {8192, []step{{1, 1, 0}, {2, 16, 0}, {3, 16, 0}, {4, 16, 0}, {5, 16, 0},
+			{6, 16, 0}}},
 		"no history that is old":    {8192, []step{{1, 1, 0}, {2, 200, 0}, {3, 200, 0}, {4, 200, 1}}},
 		"little is enough at first": {8192, []step{{1, 500, 0}, {2, 516, 0}, {3, 516, 0}, {4, 516, 0}, {5, 516, 2}}},
 		"then half": {8192, []step{
 			{1, 100, 0}, {2, 120, 0}, {3, 120, 0}, {4, 120, 0}, {5, 120, 2}, {6, 100, 0},
-			{7, 149, 0}, {8, 149, 0}, {9, 149, 0}, {10, 149, 0}, {11, 150, 0}, {12, 150, 0}, {13, 150, 0}, {14, 150, 11},
+			{7, 149, 0}, {8, 149, 0}, {9, 149, 0}, {10, 149, 0}, {11, 150, 0}, {12, 150, 0}, {13, 150, 0},
+			{14, 150, 11},
 		}},
 		"measured from the least": {8192, []step{
-			{1, 0, 0}, {2, 100, 0}, {3, 100, 0}, {4, 100, 0}, {5, 100, 2}, {6, 80, 0}, {7, 60, 0}, {8, 90, 0}, {9, 90, 0}, {10, 90, 0}, {11, 90, 8},
+			{1, 0, 0}, {2, 100, 0}, {3, 100, 0}, {4, 100, 0}, {5, 100, 2}, {6, 80, 0}, {7, 60, 0}, {8, 90, 0},
+			{9, 90, 0}, {10, 90, 0}, {11, 90, 8},
 		}},
-		"nothing new to drop":          {8192, []step{{1, 0, 0}, {1, 10, 0}, {1, 10, 0}, {1, 200, 1}, {1, 200, 0}, {1, 300, 0}, {1, 400, 0}}},
-		"sooner when space is scarce":  {800, []step{{1, 400, 0}, {2, 416, 0}, {3, 416, 0}, {4, 416, 0}, {5, 416, 2}, {6, 400, 0}, {7, 499, 0}, {8, 500, 5}}},
-		"not while it is busy":         {8192, []step{{1, 100, 0}, {2, 130, 0}, {3, 131, 0}, {4, 131, 0}, {5, 132, 0}, {6, 132, 0}, {7, 132, 0}, {8, 132, 5}}},
+		"nothing new to drop": {8192, []step{{1, 0, 0}, {1, 10, 0}, {1, 10, 0}, {1, 200, 1}, {1, 200, 0},
+			{1, 300, 0}, {1, 400, 0}}},
+		"sooner when space is scarce": {800, []step{{1, 400, 0}, {2, 416, 0}, {3, 416, 0}, {4, 416, 0}, {5, 416, 2},
+			{6, 400, 0}, {7, 499, 0}, {8, 500, 5}}},
+		"not while it is busy": {8192, []step{{1, 100, 0}, {2, 130, 0}, {3, 131, 0}, {4, 131, 0}, {5, 132, 0},
+			{6, 132, 0}, {7, 132, 0}, {8, 132, 5}}},
 		"unless there is much":         {8192, []step{{1, 100, 0}, {2, 150, 0}, {3, 200, 0}, {4, 227, 0}, {5, 240, 2}}},
 		"a quota smaller than garbage": {16, []step{{1, 4, 0}, {2, 4, 0}, {3, 5, 0}, {4, 6, 1}}},
 	} {
@@ -65,9 +72,8 @@ func bareEtcd(t *testing.T) *Server {
 	return e
 }
 
-// TestKeeperCompacts checks that compaction drops old history, and keeps the data and the history of the last few
-// samples.
-func TestKeeperCompacts(t *testing.T) {
+// Compaction drops old history, and keeps the data and the history of the last few samples.
+func TestCompactionKeepsTheRecentHistory(t *testing.T) {
 	e := bareEtcd(t)
 	c := NewMaintenance(e, Others{}, 0, zerolog.Nop())
 
@@ -100,15 +106,15 @@ func TestKeeperCompacts(t *testing.T) {
 	}
 
 	// A failed compaction is logged, unless the server is stopping.
-	var told strings.Builder
-	c.log = zerolog.New(&told)
+	var logged strings.Builder
+	c.log = zerolog.New(&logged)
 	e.server.Stop()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if c.compact(ctx, c.growth.last+1, false) || told.Len() > 0 {
-		t.Errorf("while it is stopped: %q", told.String())
+	if c.compact(ctx, c.growth.last+1, false) || logged.Len() > 0 {
+		t.Errorf("while it is stopped: %q", logged.String())
 	}
-	if c.compact(t.Context(), c.growth.last+1, false) || told.Len() == 0 {
+	if c.compact(t.Context(), c.growth.last+1, false) || logged.Len() == 0 {
 		t.Error("it compacted an etcd that is gone, or did not say that it could not")
 	}
 }

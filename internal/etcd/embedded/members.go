@@ -14,13 +14,13 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// The refusals of a change of the members that pass by themselves.
+// These errors of a membership change are temporary.
 var (
 	ErrLearnerNotReady = etcderrors.ErrLearnerNotReady
 	ErrLeaderChanged   = etcderrors.ErrLeaderChanged
 )
 
-// parseID returns 0, which is no member's ID, for a text that is none.
+// parseID parses a hexadecimal member ID. For invalid text it returns 0, which is no member's ID.
 func parseID(hex string) uint64 {
 	id, _ := types.IDFromString(hex)
 	return uint64(id)
@@ -45,17 +45,17 @@ func (s *Server) HasRemoved(id string) bool { return s.server.IsIDRemoved(parseI
 
 // AddLearner adds a member without a vote.
 func (s *Server) AddLearner(ctx context.Context, id, url string) error {
-	_, err := s.server.AddMember(ctx, record(bootstrap.Member{ID: id, URLs: []string{url}, Learner: true}))
+	_, err := s.server.AddMember(ctx, toEtcdMember(bootstrap.Member{ID: id, URLs: []string{url}, Learner: true}))
 	return err
 }
 
 // Update publishes a member's URLs.
 func (s *Server) Update(ctx context.Context, m bootstrap.Member) error {
-	_, err := s.server.UpdateMember(ctx, record(m))
+	_, err := s.server.UpdateMember(ctx, toEtcdMember(m))
 	return err
 }
 
-func record(m bootstrap.Member) membership.Member {
+func toEtcdMember(m bootstrap.Member) membership.Member {
 	return membership.Member{
 		ID: types.ID(parseID(m.ID)), RaftAttributes: membership.RaftAttributes{PeerURLs: m.URLs, IsLearner: m.Learner},
 	}
@@ -73,7 +73,7 @@ func (s *Server) Remove(ctx context.Context, id string) error {
 	return err
 }
 
-// ExplainRefusal says what etcd's refusal of a removal means.
+// ExplainRefusal wraps the error of a removal in fault.ErrMember or fault.ErrQuorum.
 func ExplainRefusal(err error) error {
 	switch {
 	case err == nil:

@@ -11,15 +11,14 @@ import (
 
 // logFilter keeps etcd's log to what an operator needs.
 var logFilter = zaplog.Filter{
-	Quiet: quiet, Debug: explained,
+	Quiet: droppedMessages, Debug: debugMessages,
 	Summed: []string{"took too long", "slow fdatasync", "read index"},
-	Errors: []string{etcderrors.ErrCanceled.Error(), etcderrors.ErrStopped.Error(), tooEarly},
+	Errors: []string{etcderrors.ErrCanceled.Error(), etcderrors.ErrStopped.Error(), missingTerm},
 }
 
-// quiet are warnings of etcd that are none in this process: about listeners and
-// logins that it does not have, and about requests that were refused, which the
-// one who asked is told.
-var quiet = map[string]bool{
+// droppedMessages are warnings of etcd that do not apply in this process. They are about listeners and logins that it
+// does not have, and about refused requests, whose callers get the error anyway.
+var droppedMessages = map[string]bool{
 	"Running http and grpc server on single port. This is not recommended for production.": true,
 	"simple token is not cryptographically signed":                                         true,
 	"server has stopped; skipping GoAttach":                                                true, // while it is being closed
@@ -28,9 +27,9 @@ var quiet = map[string]bool{
 	"failed to publish local member to cluster through raft":                               true, // it spins until it has one entry
 }
 
-// explained are etcd's warnings about other members. The greetings say the same in one line, with the cause, so
+// debugMessages are etcd's warnings about other members. The probes report the same in one line, with the cause, so
 // these are logged at debug level.
-var explained = map[string]bool{
+var debugMessages = map[string]bool{
 	"prober detected unhealthy status":                                   true,
 	"failed to reach the peer URL":                                       true,
 	"failed to get version":                                              true,
@@ -49,9 +48,8 @@ var explained = map[string]bool{
 	"failed to promote a member":                                         true,
 }
 
-// tooEarly is what etcd says of a new database until its first term is stored; it
-// asks again by itself.
-const tooEarly = "missing term information"
+// missingTerm is etcd's error about a new database until its first term is stored. etcd retries by itself.
+const missingTerm = "missing term information"
 
 // closingFailed is etcd's last message when it cannot close its WAL, for example on a full disk. The goroutine must
 // continue after it: it only has to finish, and the rest of the server waits for that.
@@ -61,7 +59,8 @@ const closingFailed = "failed to close Raft storage"
 // it ends the stream. The receiver installs nothing until the stream ends.
 const snapshotSent = "sent database snapshot to writer"
 
-// closingReplaced is the message that etcd logs before it closes a database that the leader's has replaced.
+// closingReplaced is the message that etcd logs before it closes a database that a snapshot from the leader has
+// replaced.
 const closingReplaced = "closing old backend file"
 
 // defragmenting is the message that etcd logs when it has locked the database for a defragmentation, and has created
@@ -74,7 +73,8 @@ const (
 	peerURLsHeader  = "X-PeerURLs"
 )
 
-// contradictions are in raft's panics when a leader contradicts what a member has on its disk.
+// contradictions has parts of the messages with which raft panics when a leader contradicts what a member has on its
+// disk.
 var contradictions = []string{"Was the raft log corrupted, truncated, or lost?", "conflict with committed entry"}
 
 // unappliedScan begins raft's panic when it cannot read its log before an election.

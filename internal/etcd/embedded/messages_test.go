@@ -58,11 +58,11 @@ func TestMessagesAreEtcds(t *testing.T) {
 		}
 	}
 	ours := texts(t, "messages.go")
-	if len(ours) < len(quiet)+len(explained) {
+	if len(ours) < len(droppedMessages)+len(debugMessages) {
 		t.Fatalf("found %d texts in messages.go; want all of them", len(ours))
 	}
 	for _, text := range ours {
-		whole := quiet[text] || explained[text] ||
+		whole := droppedMessages[text] || debugMessages[text] ||
 			slices.Contains(hooks, text)
 		if !slices.ContainsFunc(theirs, func(s string) bool {
 			return s == text || !whole &&

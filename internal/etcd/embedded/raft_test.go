@@ -35,7 +35,7 @@ func raftConfig(storage raft.Storage) *raft.Config {
 }
 
 // The node gets no ticks, so only the message can make it ask for votes.
-func TestPreVote(t *testing.T) {
+func TestPreVoteMessageMakesRaftAskForVotes(t *testing.T) {
 	node := raft.RestartNode(raftConfig(threeVoters(t)))
 	defer node.Stop()
 	err := node.Step(t.Context(), electionTimeout(1))

@@ -19,19 +19,22 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// Version is that of the etcd in this build.
+// Version is the version of etcd in this build.
 var Version = version.Version
 
 // Server is an etcd in this process.
 type Server struct {
-	// Alarm holds a fault in the data that has been mended, and that an operator must still hear of.
+	// Alarm holds a fault in the data that has been repaired, but that must still be reported to an operator.
 	Alarm fault.Latest
 
-	checks  atomic.Pointer[http.HandlerFunc] // see AnswerChecks
+	// checks is nil until AnswerChecks is called.
+	checks atomic.Pointer[http.HandlerFunc]
+
+	// Start sets the remaining fields, and they never change.
 	etcd    *embed.Etcd
 	server  *etcdserver.EtcdServer
-	crashes *crashes
-	commits *commits
+	crashes *crashHandler
+	commits *committer
 	kv      *direct
 	stopped chan struct{} // closed when it has stopped or crashed
 
@@ -45,15 +48,15 @@ const crashedCloseTimeout = time.Second
 // Start starts etcd. If etcd panics, the error is a fault.Crash, and anything that etcd has started keeps running until
 // the process ends.
 func Start(config Config) (*Server, error) {
-	c, cfg := &crashes{happened: make(chan struct{})}, config.etcdConfig()
-	gate, database := &snapshotGate{maySend: config.MaySend}, &commits{flush: config.Flush}
+	c, cfg := &crashHandler{happened: make(chan struct{})}, config.etcdConfig()
+	gate, database := &snapshotGate{maySend: config.MaySend}, &committer{flush: config.Flush}
 	defrag := &defragmentation{}
-	hooks := zapcore.NewTee(onMessage(snapshotSent, gate.opens), onMessage(closingReplaced, database.await),
-		onMessage(defragmenting, defrag.proceeds))
-	zapped := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
+	hooks := zapcore.NewTee(onMessage(snapshotSent, gate.allows), onMessage(closingReplaced, database.await),
+		onMessage(defragmenting, defrag.mayProceed))
+	logger := zaplog.New(config.Log, zapcore.WarnLevel, logFilter).WithOptions(zap.WithPanicHook(c),
 		zap.WithFatalHook(c),
 		zap.WrapCore(func(own zapcore.Core) zapcore.Core { return zapcore.NewTee(hooks, own) }))
-	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zapped)
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
 	type outcome struct {
 		etcd *embed.Etcd
 		err  error
@@ -61,8 +64,8 @@ func Start(config Config) (*Server, error) {
 	started := make(chan outcome, 1)
 	go func() {
 		defer func() {
-			if broken := recover(); broken != nil {
-				c.report(fault.Crash{Reason: fmt.Sprint(broken)})
+			if panicValue := recover(); panicValue != nil {
+				c.report(fault.Crash{Reason: fmt.Sprint(panicValue)})
 			}
 		}()
 		e, err := embed.StartEtcd(cfg)
@@ -74,7 +77,7 @@ func Start(config Config) (*Server, error) {
 	case <-c.happened:
 		return nil, c.reason
 	}
-	if why := c.why(); why != nil { // one of etcd's goroutines has crashed
+	if why := c.firstCrash(); why != nil { // one of etcd's goroutines has crashed
 		return nil, why
 	}
 	if o.err != nil {
@@ -111,7 +114,7 @@ func (s *Server) Close() error {
 	})
 }
 
-// StartError says what to do about an embedded etcd that did not start.
+// StartError adds advice to the error of an embedded etcd that did not start.
 func StartError(dir string, err error) error {
 	if reason := (fault.Crash{}); errors.As(err, &reason) {
 		return advise(reason, dir)
@@ -134,7 +137,7 @@ func (s *Server) Fail(reason fault.Crash) { s.crashes.report(reason) }
 
 // Crash returns the server's first crash and what to do about it, or nil.
 func (s *Server) Crash() error {
-	if s.crashes.why() == nil {
+	if s.crashes.firstCrash() == nil {
 		return nil
 	}
 	return advise(s.crashes.reason, s.etcd.Config().Dir)

@@ -24,7 +24,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// Config says how to reach an etcd. backend.ExternalConfig describes its fields.
+// Config describes how to reach an etcd. backend.ExternalConfig describes its fields.
 type Config struct {
 	Endpoints                    []string
 	TLS                          TLS
@@ -35,7 +35,7 @@ type Config struct {
 	NoCompaction                 bool
 	Log                          zerolog.Logger
 
-	dialer *endpointDialer // set by reach
+	dialer *endpointDialer // set by dialAndInspect
 }
 
 // TLS names PEM files, as backend.TLS does.
@@ -53,17 +53,18 @@ type Client struct {
 	config  Config
 	monitor *monitor
 	polled  []*grpc.ClientConn // one for each endpoint
-	// inventory is started only for compaction or by Describe, so that commands spare etcd the requests.
+	// inventory is started only for compaction or by Describe, so that short-lived commands do not load etcd with its
+	// requests.
 	inventory sync.Once
 }
 
-// Connect connects to a cluster, finds out what it can do, and refuses one that cannot do what is needed.
+// Connect connects to a cluster, finds out what it can do, and returns an error if that is not enough for hquorum.
 func Connect(ctx context.Context, c Config) (*Client, error) {
-	client, s, err := reach(ctx, &c)
+	client, s, err := dialAndInspect(ctx, &c)
 	if err != nil {
 		return nil, err
 	}
-	findings := s.judge(c)
+	findings := s.evaluate(c)
 	if err := fault.Refuse(findings); err != nil {
 		err = fmt.Errorf("%s at %s: %w", s.kind(), strings.Join(c.Endpoints, ","), err)
 		return nil, errors.Join(err, client.Close())
@@ -77,10 +78,11 @@ func Connect(ctx context.Context, c Config) (*Client, error) {
 }
 
 // newClient starts the polls. It closes client if it fails.
-func newClient(client *clientv3.Client, s survey, config Config) (*Client, error) {
+func newClient(client *clientv3.Client, s inspection, config Config) (*Client, error) {
 	m := &monitor{
-		prefix: config.Prefix, endpoints: s.states(), use: client.SetEndpoints, disconnect: config.dialer.disconnect,
-		log: config.Log, members: s.members, history: s.history, cluster: s.cluster, pd: s.pd,
+		prefix: config.Prefix, endpoints: s.initialEndpoints(), use: client.SetEndpoints,
+		disconnect: config.dialer.disconnect, log: config.Log,
+		members: s.members, history: s.history, cluster: s.cluster, pd: s.pd,
 	}
 	c := &Client{PD: s.pd, Version: s.oldest.String(), config: config, monitor: m, Conn: etcd.Conn{
 		Client: client, KV: pb.NewKVClient(client.ActiveConnection()),
@@ -98,7 +100,7 @@ func newClient(client *clientv3.Client, s survey, config Config) (*Client, error
 	m.start()
 	c.Conn = m.terms.Bound(c.Conn, m.toLeader)
 	if !config.NoCompaction {
-		m.written = &written{KVClient: c.KV, prefix: config.Prefix}
+		m.written = &writeCounter{KVClient: c.KV, prefix: config.Prefix}
 		c.KV = m.written
 		c.startInventory()
 	}
@@ -184,22 +186,25 @@ func (c *Config) readPassword() (err error) {
 	return nil
 }
 
-// reach connects and looks around. It completes c.
-func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
+// dialAndInspect connects to etcd and inspects it. It fills in the defaults, the password and the dialer of c.
+func dialAndInspect(ctx context.Context, c *Config) (*clientv3.Client, inspection, error) {
 	if len(c.Endpoints) == 0 {
-		return nil, survey{}, fmt.Errorf("%w: no endpoint given", fault.ErrUnreachable)
+		return nil, inspection{}, fmt.Errorf("%w: no endpoint given", fault.ErrUnreachable)
 	}
 	c.DialTimeout, c.Prefix = cmp.Or(c.DialTimeout, 5*time.Second), cmp.Or(c.Prefix, verify.DefaultPrefix)
 	secrets, err := c.TLS.config(c.Endpoints)
 	if err != nil {
-		return nil, survey{}, err
+		return nil, inspection{}, err
 	}
 	if err := c.readPassword(); err != nil {
-		return nil, survey{}, err
+		return nil, inspection{}, err
 	}
-	interceptors := []grpc.UnaryClientInterceptor{once, oneLogin()}
+	interceptors := []grpc.UnaryClientInterceptor{noTxnRetry, singleLogin()}
 	if c.PasswordFile != "" {
-		interceptors = append(interceptors, login(func() (string, error) { return input.ReadSecret(c.PasswordFile) }))
+		interceptors = append(interceptors, withCurrentPassword(func() (string,
+			error) {
+			return input.ReadSecret(c.PasswordFile)
+		}))
 	}
 	c.dialer = &endpointDialer{}
 	dialing := []grpc.DialOption{
@@ -220,7 +225,7 @@ func reach(ctx context.Context, c *Config) (*clientv3.Client, survey, error) {
 		DialOptions:         dialing,
 	})
 	if err != nil {
-		return nil, survey{}, explain(*c, secrets, err)
+		return nil, inspection{}, explain(*c, secrets, err)
 	}
 	s, err := inspect(ctx, client, secrets, *c)
 	if err != nil {

@@ -27,8 +27,8 @@ func intercepted(t *testing.T, method string, refuse func(context.Context) error
 		})).Endpoint()
 }
 
-// etcd 3.6.8 tells its status only to root.
-func TestWithoutStatus(t *testing.T) {
+// etcd 3.6.8 returns its status only to root.
+func TestClientWorksWithoutPermissionForTheStatus(t *testing.T) {
 	endpoint := intercepted(t, "/Status", func(context.Context) error { return rpctypes.ErrGRPCPermissionDenied })
 	c, err := Connect(t.Context(), Config{Endpoints: []string{endpoint}})
 	if err != nil {

@@ -20,13 +20,16 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/record"
 )
 
-// compactionTime is how long etcd's size means little after a compaction, because that first rewrites pages.
+// This file compacts an external etcd before hquorum's revisions fill its quota. A compaction also drops the history of
+// etcd's other users, so hquorum counts the bytes that it writes, and compacts only if they are a large share.
+
+// compactionTime is how long etcd's size is unreliable after a compaction, which first rewrites pages.
 const compactionTime = 2 * time.Second
 
-// judgeGrowth decides about a database in which hquorum's revisions take own bytes. A compaction drops everybody's
-// history, so it is due only if those bytes are many, and at least as many as are free. Otherwise, problem may say why
-// etcd's owner has to act.
-func judgeGrowth(d membership.Database, own int64) (due bool, problem string) {
+// evaluateGrowth decides whether to compact a database in which hquorum's revisions take own bytes. A compaction drops
+// everybody's history, so it is due only if own is at least an eighth of the quota, and at least as much as is free.
+// Otherwise, problem may explain why etcd's owner has to act.
+func evaluateGrowth(d membership.Database, own int64) (due bool, problem string) {
 	switch {
 	case d.QuotaAssumed:
 		return false, "etcd does not report its quota, which may be larger"
@@ -38,8 +41,8 @@ func judgeGrowth(d membership.Database, own int64) (due bool, problem string) {
 	return false, ""
 }
 
-// fullest returns the database that uses the largest part of its quota. Its Quota is 0 if no member tells both. A
-// member whose quota is assumed counts only if no other reports one.
+// fullest returns the database that uses the largest part of its quota. Its Quota is 0 if no member reports both size
+// and quota. A member whose quota is assumed counts only if no other reports one.
 func (m *monitor) fullest() (fullest membership.Database) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -70,7 +73,7 @@ func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) h
 	}
 	now, err := m.written.at(ctx, kv, 0)
 	if err == nil && !h.exact {
-		h.oldest, err = m.firstWith(ctx, kv, count{}, h.oldest)
+		h.oldest, err = m.firstWith(ctx, kv, writeCount{}, h.oldest)
 		h.exact = err == nil
 	}
 	if err != nil {
@@ -81,12 +84,12 @@ func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) h
 		return h
 	}
 	own := now.bytes - then.bytes
-	due, problem := judgeGrowth(d, own)
+	due, problem := evaluateGrowth(d, own)
 	if !due {
 		h.problem = problem
 		return h
 	}
-	middle, err := m.firstWith(ctx, kv, count{bytes: now.bytes - own/2, created: now.created}, now.revision)
+	middle, err := m.firstWith(ctx, kv, writeCount{bytes: now.bytes - own/2, created: now.created}, now.revision)
 	if err != nil {
 		return h
 	}
@@ -111,7 +114,7 @@ func (m *monitor) compactIfDue(ctx context.Context, kv pb.KVClient, h history) h
 
 // firstWith returns the oldest revision that etcd still has, and at which the count had reached least. That
 // must hold for last, which is also the result after an error.
-func (m *monitor) firstWith(ctx context.Context, kv pb.KVClient, least count, last int64) (int64, error) {
+func (m *monitor) firstWith(ctx context.Context, kv pb.KVClient, least writeCount, last int64) (int64, error) {
 	var failed error
 	first := 1 + int64(sort.Search(int(last-1), func(i int) bool {
 		then, err := m.written.at(ctx, kv, int64(i+1))
@@ -135,16 +138,16 @@ const (
 	keyBytes = 110
 )
 
-// written counts the bytes that hquorum's writes add to etcd's database. All processes on a prefix add theirs to one
-// key. So that key's own history tells how much of etcd's history is hquorum's, whichever process has written it.
-type written struct {
-	pb.KVClient // whose transactions count
+// writeCounter counts the bytes that hquorum's writes add to etcd's database. All processes on a prefix add theirs to
+// one key. So that key's own history shows how much of etcd's history is hquorum's, whichever process has written it.
+type writeCounter struct {
+	pb.KVClient // the client whose transactions are counted
 	prefix      string
-	pending     atomic.Int64 // not yet in the key
+	pending     atomic.Int64 // bytes that have not been added to the key yet
 }
 
 // Txn implements pb.KVClient.
-func (w *written) Txn(ctx context.Context, r *pb.TxnRequest, o ...grpc.CallOption) (*pb.TxnResponse, error) {
+func (w *writeCounter) Txn(ctx context.Context, r *pb.TxnRequest, o ...grpc.CallOption) (*pb.TxnResponse, error) {
 	answer, err := w.KVClient.Txn(ctx, r, o...)
 	if err != nil || !answer.Succeeded {
 		return answer, err
@@ -162,22 +165,22 @@ func (w *written) Txn(ctx context.Context, r *pb.TxnRequest, o ...grpc.CallOptio
 	return answer, nil
 }
 
-// count is the key at one revision. The zero value means that it did not exist.
-type count struct{ bytes, created, revision int64 }
+// writeCount is the state of the key at one revision. The zero value means that the key did not exist.
+type writeCount struct{ bytes, created, revision int64 }
 
-// at reads the key at a revision, or for 0 as it is now.
-func (w *written) at(ctx context.Context, kv pb.KVClient, revision int64) (count, error) {
+// at reads the key at a revision. Revision 0 means the current one.
+func (w *writeCounter) at(ctx context.Context, kv pb.KVClient, revision int64) (writeCount, error) {
 	found, err := kv.Range(ctx, &pb.RangeRequest{Key: []byte(w.prefix + writtenKey), Revision: revision})
 	if err != nil || len(found.Kvs) == 0 {
-		return count{}, err
+		return writeCount{}, err
 	}
 	bytes, _ := strconv.ParseInt(string(found.Kvs[0].Value), 10, 64) // otherwise it starts anew
-	return count{bytes, found.Kvs[0].CreateRevision, found.Kvs[0].ModRevision}, nil
+	return writeCount{bytes, found.Kvs[0].CreateRevision, found.Kvs[0].ModRevision}, nil
 }
 
 // save adds the pending bytes to the key, unless they are fewer than least, or the tree is gone. If that fails, they
 // stay pending.
-func (w *written) save(ctx context.Context, kv pb.KVClient, least int64) {
+func (w *writeCounter) save(ctx context.Context, kv pb.KVClient, least int64) {
 	bytes, key := w.pending.Load(), []byte(w.prefix+writtenKey)
 	if bytes < least {
 		return

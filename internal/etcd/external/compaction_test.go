@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 )
 
-func TestJudgeGrowth(t *testing.T) {
+func TestCompactionIsDueOnlyIfOwnRevisionsFillTheQuota(t *testing.T) {
 	for name, c := range map[string]struct {
 		inUse, own           int64 // of a quota of 1,000
 		assumed, due, report bool
@@ -19,7 +19,7 @@ func TestJudgeGrowth(t *testing.T) {
 		"a neighbour, and much":        {inUse: 800, own: 200, due: true},
 		"a neighbour fills it to 99 %": {inUse: 990, own: 50, report: true},
 	} {
-		due, problem := judgeGrowth(membership.Database{InUse: c.inUse, Quota: 1000, QuotaAssumed: c.assumed}, c.own)
+		due, problem := evaluateGrowth(membership.Database{InUse: c.inUse, Quota: 1000, QuotaAssumed: c.assumed}, c.own)
 		if due != c.due || (problem != "") != c.report {
 			t.Errorf("%s: got %t, %q; want %t, and a problem: %t", name, due, problem, c.due, c.report)
 		}

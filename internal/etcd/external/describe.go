@@ -14,6 +14,9 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
+// This file turns the monitor's state into a description of etcd for operators, and compares the configured endpoints
+// with etcd's members.
+
 const (
 	// minReportedReads is the number of late reads from which an endpoint counts as down. A hiccup does not reach it.
 	minReportedReads = 10
@@ -25,10 +28,10 @@ const (
 func (m *monitor) describe() (all membership.Membership) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, r := time.Now(), callRoll(m.endpoints, m.members)
+	now, r := time.Now(), compareEndpoints(m.endpoints, m.members)
 	up, down := 0, 0
 	for _, e := range m.endpoints {
-		d := m.figuresOf(e)
+		d := m.describeMember(e)
 		d.Endpoint, d.Problem = e.name, m.problemOf(e, now)
 		d.Up, d.Refuses, d.Removed = d.Problem == "", e.refusal != nil, slices.Contains(r.removed, e.name)
 		switch {
@@ -49,8 +52,8 @@ func (m *monitor) describe() (all membership.Membership) {
 	return all
 }
 
-// figuresOf returns what a member has last said about itself, unless it is silent.
-func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
+// describeMember returns what a member has last reported about itself, or the zero value if it is silent.
+func (m *monitor) describeMember(e *endpoint) (d membership.EtcdMember) {
 	if e.silent {
 		return d
 	}
@@ -73,7 +76,8 @@ func (m *monitor) figuresOf(e *endpoint) (d membership.EtcdMember) {
 	return d
 }
 
-// problemOf says why an endpoint does not count, or returns "". Slowness counts only beside a majority that is well.
+// problemOf returns why an endpoint does not count as up, or "". Slowness is a problem only if a majority of the
+// endpoints is healthy.
 func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 	minority := func(bad func(*endpoint) bool) bool {
 		return len(without(m.endpoints, bad)) >= majority(len(m.endpoints))
@@ -95,7 +99,7 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return "has no leader"
 	case e.damage != nil && e.avoided:
 		return "has damaged data"
-	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.read) >= timeouts.Silence:
+	case (e.failed || e.stuck >= minReportedReads) && now.Sub(e.lastReadAt) >= timeouts.Silence:
 		return "answers, but completes no read"
 	case e.gauges.flush >= timeouts.Slow && minority(asSlow): // reads do not reveal a slow leader, who delays them all
 		return "has a much slower disk than the others"
@@ -118,11 +122,11 @@ func (m *monitor) trouble() error {
 			fault.AcceptRestore)
 	case refusing >= 0 && !works:
 		return fmt.Errorf("etcd refuses hquorum: %w; %s", m.endpoints[refusing].refusal,
-			cureOfRefusal(m.endpoints[refusing].refusal))
+			adviceForRefusal(m.endpoints[refusing].refusal))
 	case len(m.alarms) > 0:
 		kinds := kindsOf(m.alarms)
 		err := fmt.Errorf("etcd refuses writes: it has the alarm %s; %s", strings.Join(kinds, " and "),
-			cureOfAlarms(m.alarms))
+			adviceForAlarms(m.alarms))
 		if slices.Contains(kinds, pb.AlarmType_NOSPACE.String()) {
 			return fault.NoSpace{Reason: err}
 		}
@@ -140,15 +144,15 @@ func kindsOf(alarms []string) (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-func cureOfAlarms(alarms []string) string {
+func adviceForAlarms(alarms []string) string {
 	if slices.Contains(kindsOf(alarms), "CORRUPT") {
 		return "as its administrator, replace the member that etcdctl alarm list names, and run etcdctl alarm disarm"
 	}
 	return "as its administrator, free some space (etcdctl compact, defrag) and run etcdctl alarm disarm"
 }
 
-// roll is the outcome of comparing the endpoints with etcd's members.
-type roll struct {
+// coverage is the result of comparing the endpoints with etcd's members.
+type coverage struct {
 	// direct means that the endpoints are addresses of members. Otherwise they may be those of a load balancer.
 	direct   bool
 	voters   int
@@ -156,15 +160,15 @@ type roll struct {
 	unlisted []string // addresses of voters that no endpoint reaches
 }
 
-// callRoll compares endpoints with members, which may be nil. An endpoint belongs to the member that advertises its
-// address, or that has last answered there.
-func callRoll(endpoints []*endpoint, members []*pb.Member) (r roll) {
+// compareEndpoints compares endpoints with members, which may be nil. An endpoint belongs to the member that advertises
+// its address, or that has last answered there.
+func compareEndpoints(endpoints []*endpoint, members []*pb.Member) (r coverage) {
 	const usualVoters = 3
 	switch {
 	case members == nil:
-		return roll{direct: true, voters: len(endpoints)}
+		return coverage{direct: true, voters: len(endpoints)}
 	case proxied(members):
-		return roll{voters: usualVoters}
+		return coverage{voters: usualVoters}
 	}
 	for _, e := range endpoints {
 		gone := e.silent && e.status != nil && !slices.ContainsFunc(members, e.reaches)
@@ -199,9 +203,9 @@ func (e *endpoint) reaches(m *pb.Member) bool {
 	return e.advertisedBy(m) || e.status.GetHeader().GetMemberId() == m.ID
 }
 
-// survives returns how many more members may fail if so many voters' endpoints are up and down, or -1. One endpoint
-// that is up proves that etcd has a majority. Members that no endpoint shows are assumed to be up.
-func (r roll) survives(up, down int) int {
+// survives returns how many more members may fail, or -1 if no endpoint is up. up and down count the endpoints of
+// voters. One endpoint that is up proves that etcd has a majority. Members that no endpoint shows are assumed to be up.
+func (r coverage) survives(up, down int) int {
 	spare := max((r.voters-1)/2-down, 0)
 	if r.direct && r.unlisted != nil || up == 0 {
 		return min(spare, up-1)

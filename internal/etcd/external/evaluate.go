@@ -11,15 +11,16 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// judge says what s means for a server with c.
-func (s *survey) judge(c Config) []fault.Finding {
+// evaluate returns the findings for a server that would use this etcd with the configuration c.
+func (s *inspection) evaluate(c Config) []fault.Finding {
 	return []fault.Finding{
-		s.judgeKind(), s.judgeMembers(), s.judgeProgress(), s.judgeOps(), s.judgeBytes(c), s.judgeLease(),
-		s.judgeAccess(c), s.judgePrefix(c), s.judgeAlarms(), s.judgeSpace(), s.judgeHistory(), s.judgeRoll(),
+		s.evaluateKind(), s.evaluateEndpoints(), s.evaluateProgress(), s.evaluateOps(), s.evaluateBytes(c),
+		s.evaluateLease(), s.evaluateAccess(c), s.evaluatePrefix(c), s.evaluateAlarms(), s.evaluateSpace(),
+		s.evaluateHistory(), s.evaluateCoverage(),
 	}
 }
 
-func (s *survey) judgeKind() fault.Finding {
+func (s *inspection) evaluateKind() fault.Finding {
 	f := fault.NewFinding("kind", "etcd "+s.oldest.String())
 	if s.pd {
 		f.Found = strings.TrimSpace("PD "+s.pdVersion) + ", etcd " + s.oldest.String()
@@ -35,7 +36,7 @@ func (s *survey) judgeKind() fault.Finding {
 	return f
 }
 
-func (s *survey) judgeMembers() fault.Finding {
+func (s *inspection) evaluateEndpoints() fault.Finding {
 	var silent, apart []string
 	for _, p := range s.endpoints {
 		switch {
@@ -56,13 +57,13 @@ func (s *survey) judgeMembers() fault.Finding {
 	if len(notes) > 0 {
 		f.Verdict, f.Note = fault.Unknown, strings.Join(notes, "; ")
 	}
-	if !s.leader() {
+	if !s.hasLeader() {
 		f.Verdict, f.Note = fault.Unknown, "there is no leader: most of the members are unreachable"
 	}
 	return f
 }
 
-func (s *survey) judgeProgress() fault.Finding {
+func (s *inspection) evaluateProgress() fault.Finding {
 	if proxied(s.members) {
 		return fault.NewFinding("progress of watches", "dropped by grpc-proxy").With(fault.Around,
 			"sync writes a key of its own under the prefix instead")
@@ -74,7 +75,7 @@ func (s *survey) judgeProgress() fault.Finding {
 		"fixed in etcd 3.4.25 and 3.5.8; sync writes a key of its own under the prefix instead")
 }
 
-func (s *survey) judgeOps() fault.Finding {
+func (s *inspection) evaluateOps() fault.Finding {
 	f := fault.NewFinding("ops in a transaction", fmt.Sprint(s.txnOps))
 	switch {
 	case s.txnOps == 0:
@@ -88,7 +89,7 @@ func (s *survey) judgeOps() fault.Finding {
 	return f
 }
 
-func (s *survey) judgeBytes(c Config) fault.Finding {
+func (s *inspection) evaluateBytes(c Config) fault.Finding {
 	want := c.wantedBytes()
 	f := fault.NewFinding("bytes in a request", fmt.Sprintf("at least %d", max(want, s.requestBytes)))
 	switch {
@@ -111,7 +112,7 @@ func (s *survey) judgeBytes(c Config) fault.Finding {
 	return f
 }
 
-func (s *survey) judgeLease() fault.Finding {
+func (s *inspection) evaluateLease() fault.Finding {
 	f := fault.NewFinding("shortest lease", s.shortestLease.String())
 	switch {
 	case s.shortestLease == 0:
@@ -124,7 +125,7 @@ func (s *survey) judgeLease() fault.Finding {
 	return f
 }
 
-func (s *survey) judgeAccess(c Config) fault.Finding {
+func (s *inspection) evaluateAccess(c Config) fault.Finding {
 	who := "everybody"
 	if c.User != "" {
 		who = c.User
@@ -142,7 +143,7 @@ func (s *survey) judgeAccess(c Config) fault.Finding {
 	return f
 }
 
-func (s *survey) judgePrefix(c Config) fault.Finding {
+func (s *inspection) evaluatePrefix(c Config) fault.Finding {
 	f := fault.NewFinding("prefix", c.Prefix)
 	if s.pd && belongsToPD(c.Prefix) {
 		f.Verdict, f.Note = fault.Refused, "PD and its clients keep their own keys there; choose another --prefix, "+
@@ -151,20 +152,20 @@ func (s *survey) judgePrefix(c Config) fault.Finding {
 	return f
 }
 
-func (s *survey) judgeAlarms() fault.Finding {
+func (s *inspection) evaluateAlarms() fault.Finding {
 	f := fault.NewFinding("alarms", "none")
 	switch {
 	case len(s.alarms) > 0:
 		f.Found, f.Verdict = strings.Join(s.alarms, ", "), fault.Refused
-		f.Note = "it refuses writes; " + cureOfAlarms(s.alarms)
+		f.Note = "it refuses writes; " + adviceForAlarms(s.alarms)
 	case s.alarmsErr != nil:
 		f.Found, f.Verdict, f.Note = "?", fault.Unknown, s.alarmsErr.Error()
 	}
 	return f
 }
 
-// judgeSpace judges the database that is closest to its quota.
-func (s *survey) judgeSpace() fault.Finding {
+// evaluateSpace evaluates the database that is closest to its quota.
+func (s *inspection) evaluateSpace() fault.Finding {
 	f, fullest := fault.NewFinding("database", "?").With(fault.Unknown, "etcd reports no size, or no quota"), 0.0
 	for _, p := range s.endpoints {
 		d := p.gauges.database(p.status, s.pd)
@@ -184,7 +185,7 @@ func (s *survey) judgeSpace() fault.Finding {
 	return f
 }
 
-func (s *survey) judgeHistory() fault.Finding {
+func (s *inspection) evaluateHistory() fault.Finding {
 	const note = "hquorum compacts it if its own revisions fill the quota, and its etcd user may"
 	switch s.history.oldest {
 	case 0:
@@ -196,8 +197,8 @@ func (s *survey) judgeHistory() fault.Finding {
 	return fault.NewFinding("history", "compacted at least once").With(fault.Good, note)
 }
 
-func (s *survey) judgeRoll() fault.Finding {
-	r := callRoll(s.states(), s.members)
+func (s *inspection) evaluateCoverage() fault.Finding {
+	r := compareEndpoints(s.initialEndpoints(), s.members)
 	f := fault.NewFinding("voting members", fmt.Sprint(r.voters))
 	switch {
 	case s.members == nil, proxied(s.members):
@@ -213,6 +214,6 @@ func (s *survey) judgeRoll() fault.Finding {
 }
 
 // usable reports whether a server would start, and could write.
-func (s *survey) usable(findings []fault.Finding) bool {
-	return fault.Refuse(findings) == nil && s.leader()
+func (s *inspection) usable(findings []fault.Finding) bool {
+	return fault.Refuse(findings) == nil && s.hasLeader()
 }

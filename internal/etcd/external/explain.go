@@ -20,15 +20,15 @@ const probeTimeout = 3 * time.Second
 
 var errSilent = errors.New("it accepts connections but does not answer")
 
-// explain turns the failure of the first contact into one line that says what to
-// do. The client mostly reports a timeout, whatever the reason, so the reason is
-// looked for at the first endpoint that has one.
+// explain turns the failure of the first connection into one line of advice. etcd's client mostly reports a timeout,
+// whatever the cause, so explain probes the endpoints and uses the first error that it gets.
 func explain(c Config, secrets *tls.Config, err error) error {
 	at := strings.Join(c.Endpoints, ",")
 	switch {
 	case errors.Is(err, fault.ErrUnsupported), errors.Is(err, fault.ErrRefused):
 		return fmt.Errorf("etcd at %s: %w", at, err)
-	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrPermissionDenied):
+	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty),
+		errors.Is(err, rpctypes.ErrPermissionDenied):
 		return fmt.Errorf("%w at %s: %w; check the etcd user and password", fault.ErrRefused, at, err)
 	}
 	reason := errSilent
@@ -44,7 +44,7 @@ func explain(c Config, secrets *tls.Config, err error) error {
 	return fmt.Errorf("%w at %s: %w; start it or check --etcd-endpoints", fault.ErrUnreachable, at, reason)
 }
 
-// handshakeError finds the complaint of TLS in the text of an error, which is all that gRPC keeps.
+// handshakeError finds a TLS error in the text of an error. The text is all that gRPC keeps.
 var handshakeError = regexp.MustCompile(`(tls|x509): [^"\\]*`)
 
 // refusalOf returns the refusal of a certificate, login or permission that err reports, or nil.
@@ -58,20 +58,20 @@ func refusalOf(err error) error {
 	return nil
 }
 
-func cureOfRefusal(refusal error) string {
+func adviceForRefusal(refusal error) string {
 	if denied(refusal) {
 		return "check --etcd-user, its password, and that its role has readwrite on the prefix"
 	}
 	return "check that --etcd-cert, --etcd-cacert and etcd's own certificate are valid, and replace any that is not"
 }
 
-// undialed reports whether a request failed because no TCP connection could be made.
-func undialed(err error) bool { return strings.Contains(err.Error(), "Error while dialing") }
+// dialFailed reports whether a request failed because no TCP connection could be made.
+func dialFailed(err error) bool { return strings.Contains(err.Error(), "Error while dialing") }
 
 // closedPort reports whether a request failed because nothing listens at the endpoint.
 func closedPort(err error) bool { return strings.Contains(err.Error(), "connection refused") }
 
-// probe connects to endpoint and, with TLS, shakes hands.
+// probe connects to endpoint and performs the TLS handshake, if it uses TLS.
 func probe(endpoint string, secrets *tls.Config) error {
 	address, scheme := endpoint, ""
 	if u, err := url.Parse(endpoint); err == nil && u.Host != "" {
@@ -93,13 +93,12 @@ func probe(endpoint string, secrets *tls.Config) error {
 	if err := conn.SetDeadline(time.Now().Add(probeTimeout)); err != nil {
 		return err
 	}
-	shaken := tls.Client(conn, own)
-	if err := shaken.Handshake(); err != nil {
+	tlsConn := tls.Client(conn, own)
+	if err := tlsConn.Handshake(); err != nil {
 		return err
 	}
-	// A server that does not like our certificate says so after the handshake,
-	// instead of its first frame.
-	_, err = shaken.Read(make([]byte, 1))
+	// A server that rejects our certificate reports that after the handshake, in place of its first frame.
+	_, err = tlsConn.Read(make([]byte, 1))
 	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
 		return nil
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/hquorum/hquorum/internal/base/dialer"
 )
 
+// This file has the gRPC options, the interceptors and the dialer of the etcd client.
+
 // reconnect makes the client reconnect to a member within a second of its return. By default, gRPC's backoff grows to
 // two minutes, and an attempt to reach a member that is cut off (not stopped) takes 20 s.
 func reconnect() grpc.DialOption {
@@ -28,9 +30,9 @@ func reconnect() grpc.DialOption {
 	})
 }
 
-// login makes each login at etcd use the current password. etcd's client keeps the password that it started with, so
-// after a password change it would be refused until a restart.
-func login(password func() (string, error)) grpc.UnaryClientInterceptor {
+// withCurrentPassword makes each login at etcd use the current password. etcd's client keeps the password that it
+// started with, so after a password change it would be refused until a restart.
+func withCurrentPassword(password func() (string, error)) grpc.UnaryClientInterceptor {
 	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		options ...grpc.CallOption) error {
 		if r, ok := req.(*pb.AuthenticateRequest); ok {
@@ -44,9 +46,10 @@ func login(password func() (string, error)) grpc.UnaryClientInterceptor {
 	}
 }
 
-// oneLogin gives the last token to those who ask for one during a login. etcd's client logs in for each new stream, and
-// renewals open more streams when etcd is slow. Hashing all those passwords would keep it slow.
-func oneLogin() grpc.UnaryClientInterceptor {
+// singleLogin lets only one login reach etcd at a time, and gives concurrent callers the last token. etcd's client logs
+// in for each new stream, and renewals open more streams when etcd is slow. Hashing all those passwords would keep it
+// slow.
+func singleLogin() grpc.UnaryClientInterceptor {
 	var pending atomic.Bool
 	var last atomic.Pointer[string]
 	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
@@ -67,11 +70,11 @@ func oneLogin() grpc.UnaryClientInterceptor {
 	}
 }
 
-// once keeps the client from sending a transaction twice. The client takes the codes Canceled and DeadlineExceeded
-// for its own timeout, and retries. But a server also sends these codes when it gives up on a transaction that may
-// still be applied. This interceptor runs below the client's retries and changes the codes to Unknown, which is not
-// retried.
-func once(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+// noTxnRetry keeps the client from sending a transaction twice. The client takes the codes Canceled and
+// DeadlineExceeded for its own timeout, and retries. But a server also sends these codes when it gives up on a
+// transaction that may still be applied. This interceptor runs below the client's retries and changes the codes to
+// Unknown, which is not retried.
+func noTxnRetry(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption) error {
 	err := invoke(ctx, method, req, reply, conn, options...)
 	if code := status.Code(err); method == "/etcdserverpb.KV/Txn" && ctx.Err() == nil &&
@@ -83,11 +86,11 @@ func once(ctx context.Context, method string, req, reply any, conn *grpc.ClientC
 
 // endpointDialer makes the client's connections, and can close those to one endpoint.
 type endpointDialer struct {
-	open sync.Map // of *dialed
+	open sync.Map // the keys are *trackedConn
 }
 
-// dialed is a connection of the client.
-type dialed struct {
+// trackedConn is a connection that an endpointDialer has made.
+type trackedConn struct {
 	net.Conn
 	address string
 	dialer  *endpointDialer
@@ -103,13 +106,13 @@ func (d *endpointDialer) dial(ctx context.Context, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	c := &dialed{Conn: raw, address: address, dialer: d}
+	c := &trackedConn{Conn: raw, address: address, dialer: d}
 	d.open.Store(c, nil)
 	return c, nil
 }
 
 // Close implements net.Conn.
-func (c *dialed) Close() error {
+func (c *trackedConn) Close() error {
 	c.dialer.open.Delete(c)
 	return c.Conn.Close()
 }
@@ -117,7 +120,7 @@ func (c *dialed) Close() error {
 // disconnect closes the connections to an endpoint. Requests that wait there fail, and a watch moves elsewhere.
 func (d *endpointDialer) disconnect(endpoint string) {
 	d.open.Range(func(key, _ any) bool {
-		if c := key.(*dialed); c.address == addressOf(endpoint) {
+		if c := key.(*trackedConn); c.address == addressOf(endpoint) {
 			c.Close() // unread data is of no use
 		}
 		return true

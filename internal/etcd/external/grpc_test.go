@@ -11,9 +11,10 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// TestOneLogin checks that logins reach etcd one at a time, and that each of the others gets the last token.
-func TestOneLogin(t *testing.T) {
-	intercept := oneLogin()
+// TestLoginsReachEtcdOneAtATime checks that logins reach etcd one at a time, and that each of the others gets the last
+// token.
+func TestLoginsReachEtcdOneAtATime(t *testing.T) {
+	intercept := singleLogin()
 	// logIn returns the token of a login. If it reaches etcd, etcd first calls meanwhile, and then answers with token.
 	logIn := func(token string, meanwhile func()) string {
 		var answer pb.AuthenticateResponse
@@ -42,8 +43,8 @@ func TestOneLogin(t *testing.T) {
 	}
 }
 
-// TestOnce: what an etcd client would repeat comes up as something it does not.
-func TestOnce(t *testing.T) {
+// The codes that would make an etcd client repeat a transaction are changed to one that does not.
+func TestTransactionsAreNeverRetried(t *testing.T) {
 	const txn, other = "/etcdserverpb.KV/Txn", "/etcdserverpb.KV/Range"
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -59,7 +60,7 @@ func TestOnce(t *testing.T) {
 		{t.Context(), other, codes.DeadlineExceeded, codes.DeadlineExceeded},
 		{ended, txn, codes.Canceled, codes.Canceled},
 	} {
-		err := once(c.ctx, c.method, nil, nil, nil,
+		err := noTxnRetry(c.ctx, c.method, nil, nil, nil,
 			func(context.Context, string, any, any, *grpc.ClientConn, ...grpc.CallOption) error {
 				return status.Error(c.got, "message")
 			})

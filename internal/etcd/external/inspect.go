@@ -18,30 +18,33 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// survey is what the endpoints of an external etcd answer.
-type survey struct {
+// This file inspects an external etcd once, before it is used: its version, its members, its limits and hquorum's
+// permissions. evaluate.go turns the result into findings.
+
+// inspection is what the endpoints of an external etcd have returned at startup.
+type inspection struct {
 	endpoints []endpointInfo
 	oldest    *semver.Version
 	cluster   uint64
 	alarms    []string
-	alarmsErr error        // why they are not known
-	members   []*pb.Member // nil: not known
+	alarmsErr error        // why the alarms are unknown
+	members   []*pb.Member // nil if unknown
 	history   history
 
 	pd        bool
 	pdVersion string // PD's version, if it is known
 
-	txnOps        int           // 0: not known
-	requestBytes  int           // at least; 0: not known
-	shortestLease time.Duration // a lease lives; 0: not known
-	access        error         // reading and writing below the prefix
+	txnOps        int           // 0 if unknown
+	requestBytes  int           // a lower bound for the size of a request; 0 if unknown
+	shortestLease time.Duration // the shortest TTL that etcd grants; 0 if unknown
+	access        error         // why hquorum cannot read and write below the prefix, or nil
 }
 
-// endpointInfo is an endpoint and what it answered.
+// endpointInfo is what one endpoint has returned.
 type endpointInfo struct {
 	endpoint   string
 	status     *pb.StatusResponse
-	restricted bool // status is a stand-in
+	restricted bool // status is a substitute: see askStatus
 	gauges     gauges
 	members    []*pb.Member
 	limits     bounds
@@ -50,10 +53,10 @@ type endpointInfo struct {
 	err        error
 }
 
-// inspect finds out what is behind the client. The endpoints are asked side by side;
-// those that do not answer do not count, but one has to.
-func inspect(ctx context.Context, client *clientv3.Client, secrets *tls.Config, c Config) (survey, error) {
-	s := survey{endpoints: make([]endpointInfo, len(c.Endpoints))}
+// inspect finds out what kind of etcd the client is connected to. It queries the endpoints concurrently. It ignores
+// those that do not respond, but at least one must.
+func inspect(ctx context.Context, client *clientv3.Client, secrets *tls.Config, c Config) (inspection, error) {
+	s := inspection{endpoints: make([]endpointInfo, len(c.Endpoints))}
 	visiting, cancel := context.WithTimeout(ctx, c.DialTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
@@ -80,8 +83,8 @@ func inspect(ctx context.Context, client *clientv3.Client, secrets *tls.Config, 
 	return s, nil
 }
 
-// states returns the endpoints as the polls begin with them.
-func (s *survey) states() (all []*endpoint) {
+// initialEndpoints returns the state of each endpoint with which the monitor begins.
+func (s *inspection) initialEndpoints() (all []*endpoint) {
 	for _, p := range s.endpoints {
 		e := &endpoint{name: p.endpoint, status: p.status, restricted: p.restricted, gauges: p.gauges}
 		e.silent, e.refusal = p.err != nil, refusalOf(p.err)
@@ -93,14 +96,15 @@ func (s *survey) states() (all []*endpoint) {
 	return all
 }
 
-// leaderEndpoint is the endpoint that leads in the latest term, else the first that has a leader, else the first that
-// answers. A member whose disk has stalled still names a leader, but would keep the start waiting.
-func (s *survey) leaderEndpoint() endpointInfo {
+// leaderEndpoint returns the endpoint that leads in the latest term, or else the first that has a leader, or else the
+// first that responds. A member whose disk has stalled still names a leader, but would keep the start waiting.
+func (s *inspection) leaderEndpoint() endpointInfo {
 	answers := slices.IndexFunc(s.endpoints, func(p endpointInfo) bool { return p.err == nil })
-	if led := slices.IndexFunc(s.endpoints, func(p endpointInfo) bool { return p.err == nil && p.status.Leader != 0 }); led >= 0 {
+	hasLeader := func(p endpointInfo) bool { return p.err == nil && p.status.Leader != 0 }
+	if led := slices.IndexFunc(s.endpoints, hasLeader); led >= 0 {
 		answers = led
 	}
-	for i, e := range s.states() {
+	for i, e := range s.initialEndpoints() {
 		if e.leads() && e.status.RaftTerm >= s.endpoints[answers].status.RaftTerm {
 			answers = i
 		}
@@ -108,7 +112,7 @@ func (s *survey) leaderEndpoint() endpointInfo {
 	return s.endpoints[answers]
 }
 
-// inspectEndpoint asks one endpoint.
+// inspectEndpoint queries one endpoint.
 func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.Config, c Config,
 	endpoint string) endpointInfo {
 	p := endpointInfo{endpoint: endpoint}
@@ -133,8 +137,8 @@ func inspectEndpoint(ctx context.Context, client *clientv3.Client, secrets *tls.
 	return p
 }
 
-// combine makes one cluster of the endpoints.
-func (s *survey) combine() error {
+// combine merges the results of the endpoints into the fields for the whole cluster.
+func (s *inspection) combine() error {
 	var failure error
 	for _, p := range s.endpoints {
 		if p.err != nil {
@@ -172,7 +176,7 @@ func (s *survey) combine() error {
 }
 
 // clusters names the cluster of each endpoint that has answered.
-func (s *survey) clusters() string {
+func (s *inspection) clusters() string {
 	var all []string
 	for _, p := range s.endpoints {
 		if p.err == nil {
@@ -182,14 +186,14 @@ func (s *survey) clusters() string {
 	return strings.Join(all, ", ")
 }
 
-// Alarms are those of the cluster that a member tells. Its errors also say that it has no
-// leader, which is no alarm: a member that is cut off knows none, and the others go on.
+// Alarms returns the cluster's alarms from a member's status. The errors in a status may also include that the member
+// has no leader. That is not an alarm: a member that is cut off has no leader, while the others keep working.
 func Alarms(s *pb.StatusResponse) []string {
 	noLeader := rpctypes.ErrorDesc(rpctypes.ErrGRPCNoLeader)
 	return slices.DeleteFunc(slices.Clone(s.Errors), func(text string) bool { return text == noLeader })
 }
 
-// minKnown is the lesser of what is known; 0 is not.
+// minKnown returns the smaller of two values, of which 0 means unknown and is ignored.
 func minKnown(a, b int) int {
 	if a == 0 || b != 0 && b < a {
 		return b
@@ -197,22 +201,25 @@ func minKnown(a, b int) int {
 	return a
 }
 
-// kind is what it is.
-func (s *survey) kind() string {
+// kind returns the name of the product, for messages.
+func (s *inspection) kind() string {
 	if s.pd {
 		return "pd"
 	}
 	return "etcd"
 }
 
-// leader reports whether one of the endpoints knows one.
-func (s *survey) leader() bool {
+// hasLeader reports whether any endpoint knows a leader.
+func (s *inspection) hasLeader() bool {
 	return slices.ContainsFunc(s.endpoints, func(p endpointInfo) bool { return p.err == nil && p.status.Leader != 0 })
 }
 
-// denied reports whether the user is what is wrong, and not the moment.
+// denied reports whether err is a failure of authentication or authorization, as opposed to a temporary one.
 func denied(err error) bool {
-	for _, refusal := range []error{rpctypes.ErrPermissionDenied, rpctypes.ErrUserEmpty, rpctypes.ErrUserNotFound, rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthFailed} {
+	for _, refusal := range []error{
+		rpctypes.ErrPermissionDenied, rpctypes.ErrUserEmpty, rpctypes.ErrUserNotFound, rpctypes.ErrInvalidAuthToken,
+		rpctypes.ErrAuthFailed,
+	} {
 		if errors.Is(err, refusal) {
 			return true
 		}
@@ -223,11 +230,11 @@ func denied(err error) bool {
 // forProduction reports whether a version has the fixes that etcd's own changelog asks for in production.
 func forProduction(v semver.Version) bool { return patched(v, 22, 6) }
 
-// progressTrusted: before 3.4.25 and 3.5.8 a progress notification could
-// overtake the events it vouches for (etcd issue 15220).
+// progressTrusted reports whether a version sends progress notifications in order. Before 3.4.25 and 3.5.8, a
+// notification could overtake the events that it covers (etcd issue 15220).
 func progressTrusted(v semver.Version) bool { return patched(v, 25, 8) }
 
-// patched reports whether a version has what came with a patch of 3.4 and one of 3.5, and is in all later versions.
+// patched reports whether v has a fix that came with 3.4.of34 and 3.5.of35, and that all later minor versions have.
 func patched(v semver.Version, of34, of35 int64) bool {
 	switch {
 	case v.Major == 3 && v.Minor == 4:
@@ -248,7 +255,7 @@ type Report struct {
 	Usable    bool
 }
 
-// Endpoint has the fields of backend.EndpointFound.
+// Endpoint has the same fields as backend.EndpointFound.
 type Endpoint struct {
 	Endpoint, Version string
 	Leader, Learner   bool
@@ -258,12 +265,12 @@ type Endpoint struct {
 
 // Check reports what Connect would find, and changes nothing.
 func Check(ctx context.Context, c Config) (Report, error) {
-	client, s, err := reach(ctx, &c)
+	client, s, err := dialAndInspect(ctx, &c)
 	if err != nil {
 		return Report{}, err
 	}
-	findings := s.judge(c)
-	if found, _ := HasZetcd(ctx, client.KV); found { // the other findings say if etcd does not answer
+	findings := s.evaluate(c)
+	if found, _ := HasZetcd(ctx, client.KV); found { // the other findings report an etcd that is down
 		findings = append(findings, fault.NewFinding("zetcd", "has znodes below /zk/").With(fault.Good,
 			"hquorum does not read them: docs/etcd.md says how to take them over"))
 	}

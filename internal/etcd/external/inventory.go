@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// inventoryInterval is the time between two looks at etcd's members.
+	// inventoryInterval is the time between two requests for etcd's member list.
 	inventoryInterval = 3 * time.Second
 	scrapeInterval    = 15 * time.Second
 )
 
-// history says how far back etcd's revisions go. The zero value means that nothing is known.
+// history records how far back etcd's revisions go. The zero value means that nothing is known.
 type history struct {
 	oldest, last int64     // two revisions that etcd has; oldest is 1 if it was never compacted
 	since        time.Time // when oldest was first seen
@@ -54,7 +54,7 @@ func (h history) next(ctx context.Context, kv pb.KVClient, prefix string) histor
 	return h
 }
 
-// listMembers returns etcd's members, or nil if it does not tell them.
+// listMembers returns etcd's members, or nil if the request fails.
 func listMembers(ctx context.Context, conn grpc.ClientConnInterface, linearizable bool) []*pb.Member {
 	list, _ := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: linearizable})
 	return list.GetMembers()
@@ -72,7 +72,7 @@ func listAlarms(ctx context.Context, conn grpc.ClientConnInterface) (all []strin
 	return all, err
 }
 
-// keepInventory starts to refresh the facts that operators and compaction need.
+// keepInventory starts the tasks that refresh etcd's members, history and metrics, which operators and compaction need.
 func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 	m.running.Go(func() {
 		for timeouts.Sleep(m.ctx, inventoryInterval) == nil {

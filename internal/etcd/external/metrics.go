@@ -18,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
+// This file scrapes the metrics of etcd's members, for what their status lacks: the quota, and how long their disks
+// take to flush.
+
 const (
 	// These are the quotas of an etcd and of a PD that nobody has configured.
 	defaultQuota = 2 << 30
@@ -26,14 +29,14 @@ const (
 	maxMetricsBytes = 4 << 20
 )
 
-// gauges holds what a member tells only at /metrics of its client port. A field is zero if it is not known.
+// gauges holds what a member reports only at /metrics of its client port. A field is zero if it is not known.
 type gauges struct {
 	id, version            string
 	leads                  bool
 	size, inUse, quota     int64
 	flushes, flushSeconds  float64       // since the member started
 	commits, commitSeconds float64       // of the database, likewise
-	flush                  time.Duration // the mean since the scrape before
+	flush                  time.Duration // the mean since the previous scrape
 	certificateEnds        time.Time
 }
 
@@ -98,7 +101,8 @@ func parseGauges(text io.Reader) (g gauges) {
 	return g
 }
 
-// after returns g with what follows from the scrape before it. Behind a load balancer, that may be another member's.
+// after returns g, completed with the values that depend on the previous scrape. Behind a load balancer, that scrape
+// may be another member's.
 func (g gauges) after(before gauges) gauges {
 	if n := g.flushes - before.flushes; n > 0 && g.id == before.id && g.flushSeconds > before.flushSeconds {
 		g.flush = time.Duration((g.flushSeconds - before.flushSeconds) / n * float64(time.Second))
@@ -107,7 +111,7 @@ func (g gauges) after(before gauges) gauges {
 	return g
 }
 
-// complete fills in a stand-in for a member's status.
+// complete fills in the fields that a substitute status from askStatus lacks.
 func (g gauges) complete(s *pb.StatusResponse) {
 	s.Version, s.DbSize, s.DbSizeInUse = cmp.Or(g.version, s.Version), g.size, g.inUse
 	if g.leads {
@@ -131,16 +135,16 @@ func (g gauges) database(s *pb.StatusResponse, pd bool) membership.Database {
 // diskInterval is the time between two scrapes while reads are slow.
 const diskInterval = time.Second
 
-// disk is what a member's metrics have shown of its disk since reads became slow. They count only finished flushes, so
-// a disk that hangs shows as one that finishes none.
-type disk struct {
-	last    gauges
-	slowest time.Duration // the longest mean flush between two scrapes
-	worked  time.Time     // when it was last seen to have finished one
+// diskStats is what a member's metrics have shown of its disk since reads became slow. The metrics count only finished
+// flushes, so a hung disk appears as one that finishes none.
+type diskStats struct {
+	last        gauges
+	slowest     time.Duration // the longest mean flush between two scrapes
+	lastFlushAt time.Time     // when a scrape last showed a finished flush
 }
 
-// after returns d with what follows from a scrape.
-func (d disk) after(g gauges, now time.Time) disk {
+// after returns d, updated with a new scrape.
+func (d diskStats) after(g gauges, now time.Time) diskStats {
 	if g.id == "" {
 		return d
 	}
@@ -148,7 +152,7 @@ func (d disk) after(g gauges, now time.Time) disk {
 	flushes := g.flushes - d.last.flushes + 2*(g.commits-d.last.commits)
 	seconds := g.flushSeconds - d.last.flushSeconds + g.commitSeconds - d.last.commitSeconds
 	if g.id == d.last.id && flushes > 0 { // behind a load balancer, it may be another member's
-		d.slowest, d.worked = max(d.slowest, time.Duration(seconds/flushes*float64(time.Second))), now
+		d.slowest, d.lastFlushAt = max(d.slowest, time.Duration(seconds/flushes*float64(time.Second))), now
 	}
 	d.last = g
 	return d
@@ -162,7 +166,7 @@ func (m *monitor) followDisk(e *endpoint, scrape func() gauges) {
 	})
 	m.mu.Unlock()
 	if quick {
-		d = disk{}
+		d = diskStats{}
 	} else {
 		d = d.after(scrape(), time.Now())
 	}
@@ -174,7 +178,7 @@ func (m *monitor) followDisk(e *endpoint, scrape func() gauges) {
 
 // slowestFlush returns the longest flush among the members whose disks work, or 0 unless those are a majority.
 func slowestFlush(all []*endpoint, now time.Time) (slowest time.Duration) {
-	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.worked) >= timeouts.Stuck })
+	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.lastFlushAt) >= timeouts.Stuck })
 	if len(working) < majority(len(all)) {
 		return 0
 	}

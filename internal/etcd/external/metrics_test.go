@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestSlowestFlush(t *testing.T) {
+func TestSlowestFlushNeedsAMajorityOfWorkingDisks(t *testing.T) {
 	const s = time.Second
 	// Each function returns a member's metrics after so many seconds.
 	slow := func(i int) gauges { return gauges{id: "a", flushes: float64(i / 2), flushSeconds: float64(i / 2 * 2)} }

@@ -26,35 +26,46 @@ const (
 	// Even a member without a leader answers a poll at once, unless it is committing to a slow disk.
 	pollInterval = 500 * time.Millisecond
 	pollTimeout  = 2 * time.Second
-	// paceRaces is twice the number of races that an election delays, and one more.
-	paceRaces = 9
+	// latencySamples is how many races the usual latency is the median of. It is one more than twice the number of
+	// races that an election delays.
+	latencySamples = 9
 )
 
 // monitor polls the endpoints of an external etcd, and keeps the client away from the bad ones. It asks each for its
 // status, which names the leader and the alarms. A stalled member still answers that, so the endpoints also race each
 // other with linearizable reads.
 type monitor struct {
+	// These fields do not change after Connect has returned. That includes the slice of endpoints, but not their state.
 	prefix     string
 	cluster    uint64 // the ID of the etcd that the client started on
 	pd         bool
-	written    *written // nil unless it compacts
+	written    *writeCounter // nil if compaction is off
 	endpoints  []*endpoint
-	use        func(endpoints ...string) // sets the client's endpoints
-	disconnect func(endpoint string)
+	use        func(endpoints ...string) // sets the client's endpoints; called with mu held, and never with none
+	disconnect func(endpoint string)     // called without mu
 	log        zerolog.Logger
 
 	terms   *proposal.Tracker
 	ctx     context.Context // ends with close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	leader  atomic.Pointer[endpoint] // nil if no leader is known, or it is avoided
-	flush   atomic.Int64             // see Client.Flush
 
-	mu      sync.Mutex
-	alarms  []string
-	members []*pb.Member // as etcd last listed them; nil if it has not
+	// leader is the endpoint in use that leads in the highest term, or nil. choose writes it with mu held, and requests
+	// read it without.
+	leader atomic.Pointer[endpoint]
+	// flush is the result of Client.Flush, in nanoseconds. followDisk writes it with mu held.
+	flush atomic.Int64
+
+	mu sync.Mutex // guards the fields below, and the state of each endpoint
+	// alarms comes from the last member that is in use and has a leader, or from the inventory if the status is
+	// restricted.
+	alarms []string
+	// members is etcd's last member list, or nil if it has never returned one.
+	members []*pb.Member
+	// history is written only by followHistory.
 	history history
-	paces   []time.Duration // how long a majority took in the last races
+	// latencies has the time that a majority took in each of the last races, for at most latencySamples races.
+	latencies []time.Duration
 }
 
 // start begins to poll. Set the fields up to log first.
@@ -94,7 +105,7 @@ func (m *monitor) poll(e *endpoint) {
 		late := timedOut(ctx, err)
 		cancel()
 		if (late || err != nil && m.justDropped(e)) && m.answersPing(e) {
-			continue // the member waits for its disk, so only its reads can tell whether it works
+			continue // the member waits for its disk, so only its reads show whether it works
 		}
 		if late && len(m.endpoints) > 1 {
 			m.disconnect(e.name)
@@ -113,7 +124,7 @@ func (m *monitor) poll(e *endpoint) {
 func (m *monitor) justDropped(e *endpoint) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return time.Since(e.dropped) < pollInterval
+	return time.Since(e.droppedAt) < pollInterval
 }
 
 // answersPing makes a call that needs no disk. Any answer, even an error, shows that the connection works.
@@ -129,7 +140,7 @@ func timedOut(ctx context.Context, err error) bool {
 	return err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded
 }
 
-// noteStatus records a member's answer. The caller holds m.mu.
+// noteStatus records a member's status. The caller holds m.mu.
 func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
 	if s.Header.GetClusterId() != m.cluster {
 		e.silent = true // as far as our etcd is concerned
@@ -150,11 +161,12 @@ func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
 	}
 }
 
-// someLeader stands for the ID of a leader that is not known.
-const someLeader = 1<<64 - 1
+// unknownLeader stands for the ID of a leader that is not known.
+const unknownLeader = 1<<64 - 1
 
-// askStatus asks a member for its status. Early releases of etcd 3.6 tell that only to root. The answer is then a
-// stand-in with only the IDs and the term. Pass the last call's standIn as restricted, so that it is not refused again.
+// askStatus asks a member for its status. Early releases of etcd 3.6 return that only to root. The result is then a
+// substitute with only the IDs and the term, and standIn is true. Pass the last call's standIn as restricted, so that
+// the request is not refused again.
 func askStatus(
 	ctx context.Context, conn grpc.ClientConnInterface, restricted bool,
 ) (s *pb.StatusResponse, standIn bool, err error) {
@@ -171,7 +183,7 @@ func askStatus(
 	if list.Header == nil { // a proxy has answered
 		return nil, false, rpctypes.ErrPermissionDenied
 	}
-	s = &pb.StatusResponse{Header: list.Header, Version: "3.6.0", Leader: someLeader, RaftTerm: list.Header.RaftTerm}
+	s = &pb.StatusResponse{Header: list.Header, Version: "3.6.0", Leader: unknownLeader, RaftTerm: list.Header.RaftTerm}
 	return s, true, nil
 }
 
@@ -195,7 +207,8 @@ func (m *monitor) race() {
 				answers++
 			}
 			if deadline == nil && answers == majority(len(m.endpoints)) {
-				deadline = time.After(timeouts.Late*m.pace(time.Since(sent)) + timeouts.Slow - time.Since(sent))
+				deadline = time.After(timeouts.Late*m.recordLatency(time.Since(sent)) +
+					timeouts.Slow - time.Since(sent))
 			}
 		case <-deadline:
 			waiting = 0
@@ -211,13 +224,13 @@ func (m *monitor) race() {
 	})
 }
 
-// pace records how long a majority has taken, and returns that or its usual time, whichever is longer. If all disks
-// are slow, a majority is sometimes fast by chance, which is not the fault of the others.
-func (m *monitor) pace(took time.Duration) time.Duration {
+// recordLatency records how long a majority has taken, and returns that or the median of the last races, whichever is
+// longer. If all disks are slow, a majority is sometimes fast by chance, which is not the fault of the others.
+func (m *monitor) recordLatency(took time.Duration) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.paces = append(m.paces[max(len(m.paces)-paceRaces+1, 0):], took)
-	return max(took, slices.Sorted(slices.Values(m.paces))[len(m.paces)/2])
+	m.latencies = append(m.latencies[max(len(m.latencies)-latencySamples+1, 0):], took)
+	return max(took, slices.Sorted(slices.Values(m.latencies))[len(m.latencies)/2])
 }
 
 // read makes one linearizable read at an endpoint, and records its outcome.
@@ -268,7 +281,7 @@ func (m *monitor) choose() (dropped, added []string) {
 	for _, e := range m.endpoints {
 		switch avoid := !slices.Contains(use, e); {
 		case avoid && !e.avoided:
-			e.avoided, e.dropped, dropped = true, time.Now(), append(dropped, e.name)
+			e.avoided, e.droppedAt, dropped = true, time.Now(), append(dropped, e.name)
 		case !avoid && e.avoided:
 			e.avoided, added = false, append(added, e.name)
 		}
@@ -290,29 +303,30 @@ const (
 	maxLeaderlessPolls = 3
 )
 
-// endpoint is what the polls have found out about one address of etcd. The monitor's lock guards the fields after conn.
+// endpoint is what the polls have found out about one address of etcd. name and conn never change once the polls have
+// started. monitor.mu guards all other fields.
 type endpoint struct {
 	name string
 	conn grpc.ClientConnInterface
 
-	avoided bool
-	dropped time.Time // when it was last disconnected in order to avoid it
-	damage  error     // as the last check found
+	avoided   bool      // the client does not use it; only choose writes this
+	droppedAt time.Time // when it was last disconnected in order to avoid it
+	damage    error     // the result of the last verify, or nil
 
-	status     *pb.StatusResponse // the last answer; nil before the first
+	status     *pb.StatusResponse // the last status from our own etcd; nil before the first
 	restricted bool               // only root may ask for the status
 	silent     bool               // the last poll has failed, and not merely waited for the disk
-	foreign    int                // answers in a row from a member of another etcd
-	leaderless int                // answers in a row without a leader
-	refusal    error              // of a certificate, login or permission
+	foreign    int                // consecutive responses from another etcd; if positive, silent is true
+	leaderless int                // consecutive responses without a leader
+	refusal    error              // etcd has refused the certificate, the login or a permission
 	gauges     gauges
-	disk       disk
+	disk       diskStats
 
-	read    time.Time     // when the last read succeeded
-	latency time.Duration // of that read
-	failed  bool          // a read has failed since
+	lastReadAt time.Time     // when the last read succeeded
+	latency    time.Duration // of that read
+	failed     bool          // the last read has failed
 
-	late, stuck int // the late reads since the last quiet period, and those in a row
+	late, stuck int // the late reads since the last quiet period, and the consecutive ones
 	lastLate    time.Time
 }
 
@@ -321,10 +335,10 @@ func (e *endpoint) noteRead(err error, sent, now time.Time) {
 	e.failed = err != nil
 	switch refusal := refusalOf(err); {
 	case err == nil:
-		e.read, e.latency, e.refusal = now, now.Sub(sent), nil
+		e.lastReadAt, e.latency, e.refusal = now, now.Sub(sent), nil
 	case refusal != nil:
 		e.refusal = refusal
-	case undialed(err): // other errors prove nothing: a refused handshake often looks like a broken connection
+	case dialFailed(err): // other errors prove nothing: a refused handshake often looks like a broken connection
 		e.refusal = nil
 	}
 }
@@ -347,9 +361,9 @@ func (e *endpoint) lags(now time.Time) bool {
 }
 
 // works reports whether the endpoint has just answered a read.
-func (e *endpoint) works(now time.Time) bool { return !e.silent && now.Sub(e.read) < pollTimeout }
+func (e *endpoint) works(now time.Time) bool { return !e.silent && now.Sub(e.lastReadAt) < pollTimeout }
 
-// leads reports whether the member takes itself for the leader. A stalled one may be wrong.
+// leads reports whether the member regards itself as the leader. A stalled one may be wrong.
 func (e *endpoint) leads() bool {
 	return !e.silent && e.status.GetLeader() != 0 && e.status.Leader == e.status.Header.GetMemberId()
 }
@@ -369,7 +383,7 @@ func (e *endpoint) badness() (n int) {
 // because each linearizable read proves that etcd has its own majority.
 func majority(n int) int { return (n + 1) / 2 }
 
-// usable returns the endpoints that the client should use, which are never none.
+// usable returns the endpoints that the client should use, which include at least one.
 func usable(all []*endpoint, now time.Time) []*endpoint {
 	use := all
 	for _, useless := range []func(*endpoint) bool{

@@ -23,7 +23,7 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// behaviour says how long a member takes for a read or a status, and whether it fails.
+// behaviour returns how long a member takes for a read or a status, and whether it fails.
 type behaviour func(read bool) (time.Duration, error)
 
 func well(bool) (time.Duration, error) { return time.Millisecond, nil }
@@ -52,8 +52,8 @@ func pausing(length, period time.Duration) behaviour {
 	}
 }
 
-// scene is a monitor of the members a, b and c in simulated time. a leads.
-type scene struct {
+// simulation is a monitor of the members a, b and c in simulated time. a leads.
+type simulation struct {
 	*monitor
 	t *testing.T
 
@@ -69,8 +69,8 @@ type scene struct {
 
 type scripted struct {
 	grpc.ClientConnInterface
-	scene *scene
-	name  string
+	sim  *simulation
+	name string
 }
 
 func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.CallOption) error {
@@ -81,14 +81,14 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	_, isPing := reply.(*health.HealthCheckResponse)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	c.scene.lock.Lock()
-	c.scene.pending[c.name] = append(c.scene.pending[c.name], cancel)
-	delay, err := c.scene.behaviours[c.name](!isStatus && !isPing)
+	c.sim.lock.Lock()
+	c.sim.pending[c.name] = append(c.sim.pending[c.name], cancel)
+	delay, err := c.sim.behaviours[c.name](!isStatus && !isPing)
 	if isStatus {
-		delay += c.scene.statusDelay
-		s.Header.ClusterId = uint64(strings.Count(c.scene.foreign, c.name))
+		delay += c.sim.statusDelay
+		s.Header.ClusterId = uint64(strings.Count(c.sim.foreign, c.name))
 	}
-	c.scene.lock.Unlock()
+	c.sim.lock.Unlock()
 	if err != nil {
 		return err
 	}
@@ -96,10 +96,10 @@ func (c scripted) Invoke(ctx context.Context, _ string, _, reply any, _ ...grpc.
 	return context.Cause(ctx)
 }
 
-func play(t *testing.T, story func(*scene)) {
+func simulate(t *testing.T, scenario func(*simulation)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{
+		s := &simulation{
 			t: t, used: "abc", behaviours: map[string]behaviour{}, disconnected: map[string]bool{},
 			pending: map[string][]context.CancelCauseFunc{},
 		}
@@ -116,17 +116,17 @@ func play(t *testing.T, story func(*scene)) {
 			}
 		}}
 		for _, name := range []string{"a", "b", "c"} {
-			s.endpoints = append(s.endpoints, &endpoint{name: name, conn: scripted{scene: s, name: name}})
+			s.endpoints = append(s.endpoints, &endpoint{name: name, conn: scripted{sim: s, name: name}})
 		}
 		s.set("abc", well)
 		s.start()
 		defer s.close()
 		s.expect(time.Minute, "uses abc, counts abc, survives 1")
-		story(s)
+		scenario(s)
 	})
 }
 
-func (s *scene) set(names string, b behaviour) {
+func (s *simulation) set(names string, b behaviour) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	for _, name := range names {
@@ -135,7 +135,7 @@ func (s *scene) set(names string, b behaviour) {
 }
 
 // flushing makes the members' metrics report these mean flushes.
-func (s *scene) flushing(seconds ...float64) {
+func (s *simulation) flushing(seconds ...float64) {
 	const name = "etcd_disk_wal_fsync_duration_seconds"
 	for i, e := range s.endpoints {
 		text := fmt.Sprintf("%s_sum %g\n%s_count 1010\n", name, 1+10*seconds[i], name)
@@ -145,7 +145,7 @@ func (s *scene) flushing(seconds ...float64) {
 }
 
 // expect lets some time pass, and looks for want in a summary of the state.
-func (s *scene) expect(after time.Duration, want string) {
+func (s *simulation) expect(after time.Duration, want string) {
 	s.t.Helper()
 	time.Sleep(after)
 	synctest.Wait()
@@ -171,7 +171,7 @@ func TestOneBadMemberIsAvoided(t *testing.T) {
 		"off the network": failing(status.Error(codes.Unavailable, "Error while dialing: i/o timeout")),
 	} {
 		t.Run(name, func(t *testing.T) {
-			play(t, func(s *scene) {
+			simulate(t, func(s *simulation) {
 				s.set("a", trouble)
 				s.expect(1500*time.Millisecond, "uses bc,")
 				if s.toLeader() != nil {
@@ -188,7 +188,7 @@ func TestOneBadMemberIsAvoided(t *testing.T) {
 }
 
 func TestNobodyIsBlamedIfAllAreSlow(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.set("abc", slow(time.Second, 3*time.Second))
 		for range 60 {
 			s.expect(time.Second, "uses abc, counts abc, survives 1, 0 changes, disconnected map[]")
@@ -197,7 +197,7 @@ func TestNobodyIsBlamedIfAllAreSlow(t *testing.T) {
 }
 
 func TestSlowMemberReturnsWhenNeeded(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.set("c", slow(time.Second, time.Second))
 		s.expect(time.Minute, "uses ab,")
 		s.set("b", dead)
@@ -209,8 +209,8 @@ func TestSlowMemberReturnsWhenNeeded(t *testing.T) {
 	})
 }
 
-func TestTroubleMovesOn(t *testing.T) {
-	play(t, func(s *scene) {
+func TestAvoidanceMovesToTheWorseMember(t *testing.T) {
+	simulate(t, func(s *simulation) {
 		s.set("b", frozen)
 		s.expect(time.Minute, "uses ac,")
 		s.set("b", well)
@@ -221,7 +221,7 @@ func TestTroubleMovesOn(t *testing.T) {
 }
 
 func TestRestartsAndHiccupsLeaveNoWarning(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.set("b", dead)
 		s.expect(time.Minute, "counts ac, survives 0")
 		s.set("b", well)
@@ -231,7 +231,7 @@ func TestRestartsAndHiccupsLeaveNoWarning(t *testing.T) {
 }
 
 func TestSilentMajorityIsDisconnected(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.set("bc", frozen)
 		s.expect(3*time.Second, "counts a, survives 0, 0 changes, disconnected map[b:true c:true]")
 		s.set("a", slow(time.Hour, time.Hour))
@@ -240,7 +240,7 @@ func TestSilentMajorityIsDisconnected(t *testing.T) {
 }
 
 func TestLateStatusIsNoSilence(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.lock.Lock()
 		s.statusDelay = 2 * pollTimeout
 		s.lock.Unlock()
@@ -254,7 +254,7 @@ func TestLateStatusIsNoSilence(t *testing.T) {
 
 // Avoiding a member closes the connection on which a poll waits for the member's disk.
 func TestAvoidedMemberStillAnswers(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.lock.Lock()
 		s.statusDelay = 2 * pollTimeout
 		s.lock.Unlock()
@@ -275,7 +275,7 @@ func TestRefusalIsNoLostMajority(t *testing.T) {
 		"tls: expired certificate; check that --etcd-cert": status.Error(codes.Unavailable,
 			`connection error: desc = "error reading server preface: remote error: tls: expired certificate"`),
 	} {
-		play(t, func(s *scene) {
+		simulate(t, func(s *simulation) {
 			s.set("abc", failing(refusal))
 			s.expect(time.Second, "counts , survives 0")
 			s.set("abc", failing(status.Error(codes.Unavailable, "write: broken pipe")))
@@ -290,8 +290,8 @@ func TestRefusalIsNoLostMajority(t *testing.T) {
 }
 
 // Any member reports an alarm, unless it is cut off from the others.
-func TestAlarm(t *testing.T) {
-	play(t, func(s *scene) {
+func TestAlarmsCountOnlyFromAMemberWithALeader(t *testing.T) {
+	simulate(t, func(s *simulation) {
 		s.close()
 		for _, step := range []struct {
 			leader uint64
@@ -308,7 +308,7 @@ func TestAlarm(t *testing.T) {
 
 // A slow leader delays all reads alike, so only its metrics reveal it.
 func TestSlowDiskIsNamed(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.flushing(0.7, 0.002, 0.004)
 		s.expect(0, "counts bc, survives 0")
 		s.flushing(0.7, 0.5, 0.4)
@@ -318,7 +318,7 @@ func TestSlowDiskIsNamed(t *testing.T) {
 
 // Among slow disks, a member can lose many races by chance.
 func TestLateReadsCountOnlyBesideFastDisks(t *testing.T) {
-	play(t, func(s *scene) {
+	simulate(t, func(s *simulation) {
 		s.flushing(1, 1, 1)
 		s.set("c", slow(time.Second, time.Second))
 		s.expect(time.Minute, "counts abc, survives 1")
@@ -342,9 +342,10 @@ func TestFailedReadCountsOnlyAfterTheLimitOfSilence(t *testing.T) {
 	}
 }
 
-// A stranger at one address is only avoided, even while our own etcd is down. Strangers at most addresses replace it.
-func TestAnotherEtcd(t *testing.T) {
-	play(t, func(s *scene) {
+// Another etcd at one address is only avoided, even while our own etcd is down. Another etcd at most addresses counts
+// as its replacement.
+func TestAnotherEtcdIsAvoidedOrReportedAsAReplacement(t *testing.T) {
+	simulate(t, func(s *simulation) {
 		for _, step := range []struct {
 			foreign, down, want string
 			replaced            bool

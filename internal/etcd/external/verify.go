@@ -55,9 +55,9 @@ func (e *endpoint) verify(ctx context.Context, cluster uint64, prefix string) er
 
 // setDamage records the outcome of a check of one endpoint.
 func (m *monitor) setDamage(e *endpoint, damage error) {
-	var known bool
-	m.update(func() { known, e.damage = e.damage != nil, damage })
-	if damage != nil && !known {
+	var wasDamaged bool
+	m.update(func() { wasDamaged, e.damage = e.damage != nil, damage })
+	if damage != nil && !wasDamaged {
 		m.log.Error().Err(damage).Str("member", addressOf(e.name)).Msg("an etcd member has damaged data")
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// This file checks that the database has applied exactly the WAL entries that its consistent index claims. It finds the
+// entry that made the database's newest put, and looks at the entries after that.
+
 // checkApplied returns an error unless the database has applied exactly the entries up to index. Otherwise etcd would
 // skip or repeat entries, and this member would diverge from the others.
 func checkApplied(d *database, l *raftLog, index uint64) error {
@@ -139,7 +142,7 @@ func (d *database) lacks(r *pb.InternalRaftRequest) bool {
 	}
 	txn := asTxn(r)
 	for _, c := range txn.GetCompare() {
-		if !d.held(c) {
+		if !d.heldSinceNewestPut(c) {
 			return false
 		}
 	}
@@ -153,8 +156,8 @@ func (d *database) lacks(r *pb.InternalRaftRequest) bool {
 	return puts
 }
 
-// held reports whether the comparison c has certainly been true since the newest put.
-func (d *database) held(c *pb.Compare) bool {
+// heldSinceNewestPut reports whether the comparison c has certainly been true since the newest put.
+func (d *database) heldSinceNewestPut(c *pb.Compare) bool {
 	r := d.keys[string(c.Key)]
 	if r == nil || c.Result != pb.Compare_EQUAL || len(c.RangeEnd) > 0 {
 		return false

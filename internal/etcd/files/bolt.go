@@ -187,7 +187,8 @@ func (t *tree) elements(id uint64, page []byte) error {
 		at := pageHeader + i*elementSize
 		e := decodeElement(kind, page[at:])
 		end := next + e.keySize + e.valueSize
-		if at+e.position != next || e.keySize == 0 || end > uint64(len(page)) || kind == leafPage && e.flags != t.flags {
+		if at+e.position != next || e.keySize == 0 || end > uint64(len(page)) ||
+			kind == leafPage && e.flags != t.flags {
 			return fmt.Errorf("element %d of page %d is wrong", i, id)
 		}
 		key, value := page[next:next+e.keySize], page[next+e.keySize:end]

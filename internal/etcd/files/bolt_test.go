@@ -61,8 +61,8 @@ func walk(file []byte) (all []string, err error) {
 	return all, err
 }
 
-// TestHealthy checks that WalkBolt finds the same keys as bbolt while buckets grow and shrink to nothing.
-func TestHealthy(t *testing.T) {
+// WalkBolt must find the same keys as bbolt while buckets grow and shrink to nothing.
+func TestWalkBoltFindsTheSameKeysAsBbolt(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	for _, freelist := range []bool{false, true} {
 		db, random := open(t, freelist), rand.New(rand.NewPCG(1, 1))
@@ -84,8 +84,8 @@ func TestHealthy(t *testing.T) {
 	}
 }
 
-// TestFlips checks that no flipped bit near the start of a page makes WalkBolt lose a key silently, or panic.
-func TestFlips(t *testing.T) {
+// No flipped bit near the start of a page may make WalkBolt lose a key silently, or panic.
+func TestFlipsNeverLoseAKeySilently(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	db := open(t, true)
 	file := change(t, db, rand.New(rand.NewPCG(1, 1)), false)
@@ -107,8 +107,7 @@ func TestFlips(t *testing.T) {
 	}
 }
 
-// TestCutShort checks that WalkBolt refuses a truncated file.
-func TestCutShort(t *testing.T) {
+func TestWalkBoltRefusesATruncatedFile(t *testing.T) {
 	db := open(t, false)
 	file := change(t, db, rand.New(rand.NewPCG(1, 1)), false)
 	for _, size := range []int{0, 50, db.Info().PageSize + 100, 5 * db.Info().PageSize} {

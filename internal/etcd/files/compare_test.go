@@ -13,7 +13,7 @@ type readerFunc func(b []byte, at int64) (int, error)
 
 func (f readerFunc) ReadAt(b []byte, at int64) (int, error) { return f(b, at) }
 
-func TestCompareFiles(t *testing.T) {
+func TestCompareFilesReportsOnlyLastingDifferences(t *testing.T) {
 	whole := bytes.Repeat([]byte("page"), compareBytes/2+1024)
 	flipped := bytes.Clone(whole)
 	flipped[len(flipped)-1] ^= 1

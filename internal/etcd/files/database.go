@@ -18,6 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// This file reads the buckets of etcd's database, and checks that they and the revisions of the keys are consistent.
+
 // database is the content of etcd's database file.
 type database struct {
 	applied   position // etcd's consistent index
@@ -172,7 +174,8 @@ func (d *database) checkRevisions() error {
 	for i := range d.revisions {
 		r := &d.revisions[i]
 		if r.main > d.compacted {
-			inTurn := r.main == last.main && r.sub == last.sub+1 || r.main == max(last.main, d.compacted)+1 && r.sub == 0
+			inTurn := r.main == last.main && r.sub == last.sub+1 ||
+				r.main == max(last.main, d.compacted)+1 && r.sub == 0
 			if !inTurn {
 				return fmt.Errorf("changes before revision %d are missing", r.main)
 			}
@@ -188,7 +191,8 @@ func (d *database) checkRevisions() error {
 	}
 	d.revision = last.main
 	if d.finished > d.compacted || d.compacted > last.main {
-		return fmt.Errorf("it is compacted up to revision %d, and ends with %d", max(d.finished, d.compacted), last.main)
+		return fmt.Errorf("it is compacted up to revision %d, and ends with %d", max(d.finished, d.compacted),
+			last.main)
 	}
 	for key, r := range d.keys {
 		if r.lease != 0 && !d.leases[r.lease] {

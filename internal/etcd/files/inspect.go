@@ -23,6 +23,9 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
+// This file opens the files of a stopped etcd, checks that the WAL and the database belong together, and gives access
+// to their content.
+
 // Files holds the files of a stopped etcd, after a check has found no damage.
 type Files struct {
 	dir string
@@ -206,7 +209,8 @@ func (f *Files) Settled() bool {
 	return alone && !slices.ContainsFunc(pending, raftEntry.mayWrite)
 }
 
-// Voteless returns the reason why this member has no vote, as the predicate of a sentence, or "".
+// Voteless returns the reason why this member has no vote, or "". The text completes a sentence that begins with "the
+// member".
 func (f *Files) Voteless() string {
 	id := f.log.member
 	switch self := f.db.members[id]; {
@@ -220,8 +224,7 @@ func (f *Files) Voteless() string {
 	return ""
 }
 
-// removes reports whether an entry of the log takes that member out. It may have stopped before it
-// did so itself.
+// removes reports whether the entry removes the member id. That member may have stopped before it applied the entry.
 func (e raftEntry) removes(id uint64) bool {
 	var change raftpb.ConfChange
 	return e.kind == raftpb.EntryConfChange && proto.Unmarshal(e.data, &change) == nil &&

@@ -20,7 +20,7 @@ import (
 	"github.com/hquorum/hquorum/internal/base/disk"
 )
 
-// Repair mends the states after a crash that etcd cannot handle. The files must not be Uninitialized.
+// Repair fixes the states after a crash that etcd cannot handle. The files must not be Uninitialized.
 func (f *Files) Repair(log zerolog.Logger) error {
 	if f.ahead {
 		log.Warn().Uint64("database", f.db.applied.index).Uint64("wal", f.log.lastIndex()).
@@ -29,12 +29,12 @@ func (f *Files) Repair(log zerolog.Logger) error {
 			return err
 		}
 	}
-	return errors.Join(f.log.restoreLength(), removeForeignSpares(f.dir))
+	return errors.Join(f.log.restoreLength(), removeUnwritableSpares(f.dir))
 }
 
-// removeForeignSpares deletes the files that a killed etcd has prepared for its WAL, unless this user can write them.
-// etcd would start, and fail only when it needs the WAL's next file.
-func removeForeignSpares(dir string) error {
+// removeUnwritableSpares deletes the files that a killed etcd has prepared for its WAL, unless this user can write
+// them. etcd would start, and fail only when it needs the WAL's next file.
+func removeUnwritableSpares(dir string) error {
 	for _, name := range []string{"0.tmp", "1.tmp"} {
 		name = filepath.Join(datadir.ToWALDir(dir), name)
 		spare, err := os.OpenFile(name, os.O_WRONLY, 0)
@@ -101,7 +101,7 @@ func (f *Files) advanceWAL() error {
 	if applied.term > f.log.term { // that term already has a leader, so vote for nobody else in it
 		state.Term, state.Vote = new(applied.term), new(f.log.member)
 	}
-	w, err := f.mendWAL()
+	w, err := f.openTornWAL()
 	if err != nil {
 		return err
 	}
@@ -112,10 +112,10 @@ func (f *Files) advanceWAL() error {
 	return errors.Join(err, w.Close())
 }
 
-// CommitAll marks all entries of the WAL as committed, for a member that will go on alone. etcd would drop the last
+// CommitAll marks all entries of the WAL as committed, for a member that will continue alone. etcd would drop the last
 // ones, although they may have been acknowledged: the WAL records a commit only together with the next entry.
 func (f *Files) CommitAll() error {
-	w, err := f.mendWAL()
+	w, err := f.openTornWAL()
 	if err != nil {
 		return err
 	}
@@ -123,8 +123,8 @@ func (f *Files) CommitAll() error {
 	return errors.Join(w.Save(state, nil), w.Close(), f.log.restoreLength())
 }
 
-// mendWAL is openWAL for a WAL whose last record may be torn.
-func (f *Files) mendWAL() (*wal.WAL, error) {
+// openTornWAL is openWAL for a WAL whose last record may be torn.
+func (f *Files) openTornWAL() (*wal.WAL, error) {
 	w, err := f.openWAL()
 	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), walDir(f.dir)) {
 		return f.openWAL()

@@ -21,7 +21,7 @@ func TestOnlyForeignSparesAreRemoved(t *testing.T) {
 	}
 	runtime.LockOSThread() // the thread ends with the test, without root's right to write any file
 	header := &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	err = errors.Join(unix.Capset(header, &new([2]unix.CapUserData)[0]), removeForeignSpares(dir))
+	err = errors.Join(unix.Capset(header, &new([2]unix.CapUserData)[0]), removeUnwritableSpares(dir))
 	_, foreignErr := os.Stat(foreign)
 	_, ownErr := os.Stat(own)
 	if err != nil || !errors.Is(foreignErr, fs.ErrNotExist) || ownErr != nil {

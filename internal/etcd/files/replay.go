@@ -24,7 +24,7 @@ func (f *Files) replay() {
 			d.leases[uint64(r.LeaseGrant.ID)] = true
 		case r.LeaseRevoke != nil:
 			d.revoke(uint64(r.LeaseRevoke.ID))
-		case slices.ContainsFunc(txn.GetCompare(), d.refutes):
+		case slices.ContainsFunc(txn.GetCompare(), d.failsCompare):
 			d.write(txn.GetFailure())
 		default:
 			d.write(txn.GetSuccess())
@@ -45,15 +45,15 @@ func isPlain(txn *pb.TxnRequest) bool {
 		!slices.ContainsFunc(slices.Concat(txn.GetSuccess(), txn.GetFailure()), unusual)
 }
 
-// refutes reports whether a plain comparison is false.
-func (d *database) refutes(c *pb.Compare) bool {
+// failsCompare reports whether a plain comparison is false.
+func (d *database) failsCompare(c *pb.Compare) bool {
 	switch r := d.keys[string(c.Key)]; {
 	case r == nil:
 		return c.Target == pb.Compare_VALUE || c.GetModRevision() != 0 || c.GetCreateRevision() != 0
 	case c.Target == pb.Compare_CREATE:
 		return uint64(c.GetCreateRevision()) != r.created
 	}
-	return !d.held(c)
+	return !d.heldSinceNewestPut(c)
 }
 
 // write applies one branch of a transaction. It has no effect if a lease is missing.

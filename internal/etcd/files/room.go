@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 )
 
-// startRoom is for the first writes to the database.
+// startRoom is the space for the first writes to the database.
 const startRoom = 8 << 20
 
 // Room returns how many more bytes the etcd in dir needs to start again, or 0 if it has never run.

@@ -17,6 +17,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
+// This file reads etcd's WAL, and distinguishes a write that a crash has torn from damage.
+
 // raftLog is the content of etcd's WAL. etcd's own reader cannot check a WAL: it takes the first hole for the end of
 // the log, and erases everything after it.
 type raftLog struct {
@@ -180,8 +182,8 @@ func walRecordAt(file []byte, at int) (r walRecord, ok bool) {
 	return walRecord{kind: int64(f.number[1]), crc: uint32(f.number[2]), data: f.bytes[3], end: end}, ok
 }
 
-// checkEnd examines the bytes after the last valid record of the last file. It accepts a torn write, and returns an
-// error for damage. A torn write was never acknowledged. It lacks whole sectors, which still hold the zeros of the
+// checkEnd checks the bytes after the last valid record of the last file. It accepts a torn write, and returns an error
+// for damage. A torn write was never acknowledged. It lacks whole sectors, which still hold the zeros of the
 // preallocated file.
 func (l *raftLog) checkEnd(file []byte, end, written int) error {
 	_, err := os.Stat(l.lastFile + ".broken")

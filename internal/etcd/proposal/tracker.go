@@ -1,5 +1,5 @@
-// Package terms ends the wait for a proposal as soon as its leader has been replaced, instead of after etcd's timeout.
-// The outcome of such a proposal is unknown. All methods are safe for concurrent use.
+// Package proposal ends the wait for a proposal as soon as its leader has been replaced, instead of after etcd's
+// timeout. The outcome of such a proposal is unknown. All methods are safe for concurrent use.
 package proposal
 
 import (
@@ -15,27 +15,31 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// proposalGrace is how long a proposal may still wait when another leader has begun: it
-// may have been made to that one, or its answer is on the way.
+// proposalGrace is how long a proposal may still wait after a new leader has taken over. The proposal may have been
+// sent to the new leader, or its response may be on the way.
 const proposalGrace = 20 * time.Millisecond
 
-// externalGrace is proposalGrace for an external etcd, of whose leaders this process learns late.
+// externalGrace is proposalGrace for an external etcd, because this process learns late of its leader changes.
 const externalGrace = 500 * time.Millisecond
 
-// Tracker ends the waiting for proposals that went down with a leader. A member hands
-// them to the leader, and is not told when that dies; etcd lets them wait for 7 s,
-// with PD's settings for 11 s, and with them the one batch that a shim has under
-// way. But when the next leader's first entry is applied, all that is left of the
-// terms before it has been applied, so that what has no answer by then is lost, or
-// was only just proposed. Either way its outcome is unknown.
+// Tracker cancels the proposals that were lost with a leader.
+//
+// A member forwards proposals to the leader, and is not notified when the leader dies. etcd lets them wait for 7 s, or
+// for 11 s with PD's settings, which also stalls the one batch that a server has in flight. But once the next leader's
+// first entry is applied, every surviving entry of earlier terms has been applied too. So a proposal that has no
+// response by then is lost, or was only just made. Either way, its outcome is unknown.
 type Tracker struct {
-	mu         sync.Mutex
-	latestTerm uint64          // raft's number, of an external etcd
-	term       context.Context // ends proposalGrace after the next leader has begun
-	end        context.CancelFunc
+	mu sync.Mutex // guards all fields
+	// latestTerm is the highest raft term in which an external etcd has had a leader. It never decreases, and stays 0
+	// for an embedded etcd.
+	latestTerm uint64
+	// term is the context for new proposals, and end cancels it. Neither is ever nil. A new leader replaces both at
+	// once, and the old context is canceled after the grace period.
+	term context.Context
+	end  context.CancelFunc
 }
 
-// NewTracker returns Tracker that have seen no leader yet.
+// NewTracker returns a Tracker that has seen no leader yet.
 func NewTracker() *Tracker {
 	t := &Tracker{}
 	t.startTerm()
@@ -58,7 +62,7 @@ func (t *Tracker) Follow(ctx context.Context, begun func() <-chan struct{}, stop
 	}
 }
 
-// Bound returns a copy of c whose proposals end with their term. toLeader is as type leader describes, and may be nil.
+// Bound returns a copy of c whose proposals end with their term. toLeader is a leaderConn, and may be nil.
 func (t *Tracker) Bound(c etcd.Conn, toLeader func() grpc.ClientConnInterface) etcd.Conn {
 	c.KV, c.Lease = boundedKV{c.KV, t, toLeader}, boundedLease{c.Lease, t, toLeader}
 	return c
@@ -78,7 +82,7 @@ func (t *Tracker) HandleStatus(s *pb.StatusResponse) {
 	}
 }
 
-// startTerm begins a term and returns what ends the one before.
+// startTerm begins a term and returns the function that ends the previous one.
 func (t *Tracker) startTerm() (end context.CancelFunc) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -97,22 +101,22 @@ func (t *Tracker) withTerm(ctx context.Context) (context.Context, func()) {
 	return ctx, func() { stop(); cancel() }
 }
 
-// leader returns the connection to the leader, where every transaction goes in the end
-// and leases are renewed; nil, and what a nil leader returns: it is not known.
-type leader func() grpc.ClientConnInterface
+// leaderConn returns the connection to the leader, which ultimately handles every transaction and renews the leases. A
+// nil function or a nil result means that the leader is unknown.
+type leaderConn func() grpc.ClientConnInterface
 
-func (l leader) conn() grpc.ClientConnInterface {
+func (l leaderConn) conn() grpc.ClientConnInterface {
 	if l == nil {
 		return nil
 	}
 	return l()
 }
 
-// boundedKV bounds transactions.
+// boundedKV cancels a transaction when its term ends.
 type boundedKV struct {
 	pb.KVClient
 	terms  *Tracker
-	leader leader
+	leader leaderConn
 }
 
 // Txn implements pb.KVClient. If the leader refuses the connection, it asks the other members, because a server
@@ -129,15 +133,17 @@ func (w boundedKV) Txn(ctx context.Context, r *pb.TxnRequest, options ...grpc.Ca
 	return w.KVClient.Txn(ctx, r, options...)
 }
 
-// boundedLease bounds what is proposed about leases.
+// boundedLease cancels a lease request when its term ends.
 type boundedLease struct {
 	pb.LeaseClient
 	terms  *Tracker
-	leader leader
+	leader leaderConn
 }
 
 // LeaseKeepAlive implements pb.LeaseClient. The stream ends with the term, since the next leader is the one to ask.
-func (l boundedLease) LeaseKeepAlive(ctx context.Context, options ...grpc.CallOption) (pb.Lease_LeaseKeepAliveClient, error) {
+func (l boundedLease) LeaseKeepAlive(
+	ctx context.Context, options ...grpc.CallOption,
+) (pb.Lease_LeaseKeepAliveClient, error) {
 	ctx, done := l.terms.withTerm(ctx)
 	context.AfterFunc(ctx, done)
 	if conn := l.leader.conn(); conn != nil {
@@ -147,14 +153,18 @@ func (l boundedLease) LeaseKeepAlive(ctx context.Context, options ...grpc.CallOp
 }
 
 // LeaseGrant implements pb.LeaseClient.
-func (l boundedLease) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest, options ...grpc.CallOption) (*pb.LeaseGrantResponse, error) {
+func (l boundedLease) LeaseGrant(
+	ctx context.Context, r *pb.LeaseGrantRequest, options ...grpc.CallOption,
+) (*pb.LeaseGrantResponse, error) {
 	ctx, done := l.terms.withTerm(ctx)
 	defer done()
 	return l.LeaseClient.LeaseGrant(ctx, r, options...)
 }
 
 // LeaseRevoke implements pb.LeaseClient.
-func (l boundedLease) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest, options ...grpc.CallOption) (*pb.LeaseRevokeResponse, error) {
+func (l boundedLease) LeaseRevoke(
+	ctx context.Context, r *pb.LeaseRevokeRequest, options ...grpc.CallOption,
+) (*pb.LeaseRevokeResponse, error) {
 	ctx, done := l.terms.withTerm(ctx)
 	defer done()
 	return l.LeaseClient.LeaseRevoke(ctx, r, options...)

@@ -15,12 +15,11 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// TestTerms: what was proposed in a term ends a moment after the next one has begun,
-// and what was proposed since does not.
-func TestTerms(t *testing.T) {
+// A proposal is canceled shortly after the next term has begun. A proposal that was made in the new term is not.
+func TestProposalEndsShortlyAfterItsTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		terms := NewTracker()
-		terms.HandleStatus(&pb.StatusResponse{RaftTerm: 4, Leader: 1}) // the first that is heard of
+		terms.HandleStatus(&pb.StatusResponse{RaftTerm: 4, Leader: 1}) // the first term that the tracker sees
 		old, done := terms.withTerm(t.Context())
 		defer done()
 		for _, same := range []*pb.StatusResponse{{RaftTerm: 4, Leader: 1}, {RaftTerm: 3, Leader: 2}, {RaftTerm: 5}} {
@@ -59,13 +58,15 @@ func TestTerms(t *testing.T) {
 	})
 }
 
-// answering ends each call with err.
-type answering struct {
+// fixedErrorConn ends each call with err.
+type fixedErrorConn struct {
 	grpc.ClientConnInterface
 	err error
 }
 
-func (a answering) Invoke(context.Context, string, any, any, ...grpc.CallOption) error { return a.err }
+func (a fixedErrorConn) Invoke(context.Context, string, any, any, ...grpc.CallOption) error {
+	return a.err
+}
 
 func TestDeadLeaderIsNotTheStore(t *testing.T) {
 	refused := status.Error(codes.Unavailable, "connection error: dial tcp: connect: connection refused")
@@ -76,8 +77,8 @@ func TestDeadLeaderIsNotTheStore(t *testing.T) {
 		"all are dead":                   {refused, refused, refused},
 		"the leader may have applied it": {lost, nil, lost},
 	} {
-		conn := NewTracker().Bound(etcd.Conn{KV: pb.NewKVClient(answering{err: c.others})},
-			func() grpc.ClientConnInterface { return answering{err: c.leader} })
+		conn := NewTracker().Bound(etcd.Conn{KV: pb.NewKVClient(fixedErrorConn{err: c.others})},
+			func() grpc.ClientConnInterface { return fixedErrorConn{err: c.leader} })
 		_, err := conn.KV.Txn(t.Context(), &pb.TxnRequest{})
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v; want %v", name, err, c.want)

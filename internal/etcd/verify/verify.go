@@ -1,4 +1,4 @@
-// Package keyspace verifies hquorum's keys in one copy of an etcd's data, embedded or external.
+// Package verify verifies hquorum's keys in one copy of an etcd's data, embedded or external.
 package verify
 
 import (

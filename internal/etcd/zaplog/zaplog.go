@@ -15,18 +15,18 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// New returns a zap logger, which etcd insists on, that writes to log what
-// is at least as severe as least: of the same words at most 10 lines in 10 s, since one
-// member with a wrong certificate is refused dozens of times a second.
+// New returns a zap logger, as etcd requires, that forwards entries of level least or higher to log. It logs the same
+// message at most 10 times in 10 s, because one member with a wrong certificate is refused dozens of times a second.
 func New(log zerolog.Logger, least zapcore.Level, f Filter) *zap.Logger {
 	core := zapcore.NewSamplerWithOptions(bridge{least, f, log}, 10*time.Second, 10, 0)
 	if len(f.Summed) > 0 {
-		core = summing{core, &sum{words: f.Summed, log: log}}
+		core = summaryCore{core, &summary{words: f.Summed, log: log}}
 	}
 	return zap.New(core)
 }
 
-// Filter lists what is not worth a line. Errors of a canceled context or a closed connection never are.
+// Filter lists the messages to drop, demote or summarize. Errors of a canceled context or a closed connection are
+// always dropped.
 type Filter struct {
 	Quiet  map[string]bool // messages that are dropped
 	Debug  map[string]bool // messages that are logged at debug level
@@ -39,11 +39,10 @@ func (f Filter) drops(err string) bool {
 	return err == context.Canceled.Error() || ends(net.ErrClosed.Error()) || slices.ContainsFunc(f.Errors, ends)
 }
 
-// longest bounds a field in bytes: etcd logs slow requests whole, which are then
-// all keys of a batch.
-const longest = 300
+// maxFieldBytes limits the length of a field. etcd logs a slow request in full, with all the keys of a batch.
+const maxFieldBytes = 300
 
-// bridge is a zapcore.Core.
+// bridge is a zapcore.Core that writes to zerolog.
 type bridge struct {
 	zapcore.LevelEnabler
 	filter Filter
@@ -62,7 +61,7 @@ func (b bridge) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapco
 	return checked
 }
 
-// Write leaves the ending of the process on fatal entries to zap.
+// Write implements zapcore.Core. It leaves it to zap to end the process after a fatal entry.
 func (b bridge) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	shown := Values(fields)
 	if text, ok := shown["error"].(string); ok && b.filter.drops(text) {
@@ -71,7 +70,7 @@ func (b bridge) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	if b.filter.Debug[entry.Message] {
 		entry.Level = zapcore.DebugLevel
 	}
-	b.log.WithLevel(level(entry.Level)).Fields(shown).Msg(entry.Message)
+	b.log.WithLevel(zerologLevel(entry.Level)).Fields(shown).Msg(entry.Message)
 	return nil
 }
 
@@ -84,32 +83,32 @@ func Values(fields []zapcore.Field) map[string]any {
 		field.AddTo(encoder)
 	}
 	for key, value := range encoder.Fields {
-		if text, ok := value.(string); ok && len(text) > longest {
-			encoder.Fields[key] = text[:longest] + "..."
+		if text, ok := value.(string); ok && len(text) > maxFieldBytes {
+			encoder.Fields[key] = text[:maxFieldBytes] + "..."
 		}
 	}
 	return encoder.Fields
 }
 
-// level is a level of zap as zerolog counts them.
-func level(l zapcore.Level) zerolog.Level {
+// zerologLevel converts a level of zap.
+func zerologLevel(l zapcore.Level) zerolog.Level {
 	return min(zerolog.Level(l)+zerolog.InfoLevel, zerolog.FatalLevel)
 }
 
-// sumInterval is the time that one line sums up.
-const sumInterval = 5 * time.Minute
+// summaryInterval is the period that one summary line covers.
+const summaryInterval = 5 * time.Minute
 
-// summing is a zapcore.Core that passes on the first of a series of warnings, and counts the rest.
-type summing struct {
+// summaryCore is a zapcore.Core that passes on the first of a series of warnings, and counts the rest.
+type summaryCore struct {
 	zapcore.Core
-	sum *sum
+	sum *summary
 }
 
-func (s summing) With(fields []zapcore.Field) zapcore.Core {
-	return summing{s.Core.With(fields), s.sum}
+func (s summaryCore) With(fields []zapcore.Field) zapcore.Core {
+	return summaryCore{s.Core.With(fields), s.sum}
 }
 
-func (s summing) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+func (s summaryCore) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	has := func(words string) bool { return strings.Contains(entry.Message, words) }
 	if entry.Level == zapcore.WarnLevel && slices.ContainsFunc(s.sum.words, has) {
 		return checked.AddCore(entry, s)
@@ -117,7 +116,7 @@ func (s summing) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapc
 	return s.Core.Check(entry, checked)
 }
 
-func (s summing) Write(entry zapcore.Entry, fields []zapcore.Field) error {
+func (s summaryCore) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	took, _ := Values(fields)["took"].(time.Duration)
 	first := s.sum.add(took)
 	if first {
@@ -127,13 +126,13 @@ func (s summing) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 }
 
 // Sync logs what has been counted. etcd calls it when it closes.
-func (s summing) Sync() error {
+func (s summaryCore) Sync() error {
 	s.sum.report()
 	return nil
 }
 
-// sum counts the warnings that contain some words. A series ends with an interval that has none.
-type sum struct {
+// summary counts the warnings that contain one of its words. A series ends with an interval that has none.
+type summary struct {
 	words []string
 	log   zerolog.Logger
 
@@ -143,18 +142,18 @@ type sum struct {
 	longest time.Duration
 }
 
-func (s *sum) add(took time.Duration) (first bool) {
+func (s *summary) add(took time.Duration) (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.timer == nil {
-		s.timer = time.AfterFunc(sumInterval, s.report)
+		s.timer = time.AfterFunc(summaryInterval, s.report)
 		return true
 	}
 	s.count, s.longest = s.count+1, max(s.longest, took)
 	return false
 }
 
-func (s *sum) report() {
+func (s *summary) report() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -163,9 +162,9 @@ func (s *sum) report() {
 		if s.longest > 0 {
 			line = line.Stringer("longest", s.longest.Round(time.Millisecond))
 		}
-		line.Msgf("more of etcd's work took too long in the last %.0f min", sumInterval.Minutes())
+		line.Msgf("more of etcd's work took too long in the last %.0f min", summaryInterval.Minutes())
 		s.count, s.longest = 0, 0
-		s.timer.Reset(sumInterval)
+		s.timer.Reset(summaryInterval)
 	case s.timer != nil:
 		s.timer.Stop()
 		s.timer = nil

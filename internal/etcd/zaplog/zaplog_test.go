@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-func TestLog(t *testing.T) {
+func TestLogFiltersEntriesAndShortensFields(t *testing.T) {
 	var out strings.Builder
 	log := New(zerolog.New(&out), zapcore.WarnLevel, Filter{Quiet: map[string]bool{"failed to apply request": true}}).
 		With(zap.String("member", "one"))
@@ -21,7 +21,7 @@ func TestLog(t *testing.T) {
 	log.Warn("closing", zap.Error(context.Canceled))
 	log.Warn("slow", zap.Int("took", 7), zap.String("request", strings.Repeat("x", 1<<20)))
 	log.Error("bad")
-	want := `{"level":"warn","member":"one","request":"` + strings.Repeat("x", longest) +
+	want := `{"level":"warn","member":"one","request":"` + strings.Repeat("x", maxFieldBytes) +
 		`...","took":7,"message":"slow"}
 {"level":"error","member":"one","message":"bad"}
 `
@@ -30,8 +30,8 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// A member whose certificate is refused comes again at once, for as long as it takes.
-func TestLogOfTheSame(t *testing.T) {
+// A member whose certificate is refused retries at once, and never gives up.
+func TestRepeatedMessageIsRateLimited(t *testing.T) {
 	var out strings.Builder
 	log := New(zerolog.New(&out), zapcore.WarnLevel, Filter{})
 	for range 1000 {
@@ -61,7 +61,7 @@ func TestSlowWorkIsSummedUp(t *testing.T) {
 		log.Warn("something else")
 		expect(2, "apply took too long")
 		log.Warn("a read took too long, retrying")
-		time.Sleep(2 * sumInterval)
+		time.Sleep(2 * summaryInterval)
 		expect(1, `"times":42,"longest":"8s"`)
 		log.Warn("a new series took too long")
 		log.Warn("a new series took too long")
