@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAddresses(t *testing.T) {
+func TestOnlyTheClientAndListedNetworksAreAllowed(t *testing.T) {
 	networks := []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
 	for _, c := range []struct{ name, client, want string }{
 		{"192.0.2.1", "192.0.2.1", "invalid IP [192.0.2.1]"},

@@ -19,25 +19,28 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
-// process is the memory of net.DefaultResolver.
-var process = newMemory(&servers{list: configured, dial: new(net.Dialer).DialContext})
+// This file sits between Go's resolver and the name servers. It asks the next name server when one is silent, and keeps
+// the last good answers for the hosts of the quorum, so that they stay reachable while DNS is down.
 
-// InstallResolver makes net.DefaultResolver ask the next name server if one is silent, and remember the answers for the hosts
-// in KeepResolved. If a look-up of the machine's own name fails, it calls warn, once. Only a main function may call
-// Install, before any look-up.
+// processCache is the cache of net.DefaultResolver.
+var processCache = newAnswerCache(&nameServers{list: systemNameServers, dial: new(net.Dialer).DialContext})
+
+// InstallResolver makes net.DefaultResolver ask the next name server if one is silent, and remember the answers for the
+// hosts in KeepResolved. If a look-up of the machine's own name fails, it calls warn, once. Only a main function may
+// call InstallResolver, before any look-up.
 func InstallResolver(warn func(string)) {
 	hostname, _ := os.Hostname() // no question has an empty name
-	process.unresolved = watchOwnName(hostname, net.InterfaceAddrs, warn)
-	net.DefaultResolver.Dial = process.dial
+	processCache.unresolved = watchOwnName(hostname, net.InterfaceAddrs, warn)
+	net.DefaultResolver.Dial = processCache.dial
 }
 
-// KeepResolved makes this process keep the last good addresses of a host, or host:port, and use them while DNS is down or
-// slow. It has no effect without InstallResolver.
-func KeepResolved(address string) { process.remember(address) }
+// KeepResolved makes this process keep the last good addresses of a host, or host:port, and use them while DNS is down
+// or slow. It has no effect without InstallResolver.
+func KeepResolved(address string) { processCache.remember(address) }
 
 // dial is a net.Resolver's Dial. The resolver takes the connection for a stream, so it puts a length before each
 // message.
-func (m *memory) dial(ctx context.Context, network, server string) (net.Conn, error) {
+func (m *answerCache) dial(ctx context.Context, network, server string) (net.Conn, error) {
 	if network != "udp" { // an answer was truncated, or the system is set up for TCP
 		return m.servers.dial(ctx, network, server)
 	}
@@ -47,7 +50,7 @@ func (m *memory) dial(ctx context.Context, network, server string) (net.Conn, er
 }
 
 // serve answers the one question that the resolver sends on c.
-func (m *memory) serve(ctx context.Context, c net.Conn, server string) {
+func (m *answerCache) serve(ctx context.Context, c net.Conn, server string) {
 	defer c.Close()
 	var length uint16
 	if err := binary.Read(c, binary.BigEndian, &length); err != nil {
@@ -98,16 +101,17 @@ func parse(packet []byte) *message {
 	return &message{header, question{strings.ToLower(q.Name.String()), q.Type}, packet}
 }
 
-// found reports whether m says that the name exists.
+// found reports whether m confirms that the name exists.
 func (m *message) found() bool { return m != nil && m.RCode == dnsmessage.RCodeSuccess }
 
-// conclusive reports whether m is about the name, rather than about the name server's own trouble.
+// conclusive reports whether m is about the name, rather than about a failure of the name server.
 func (m *message) conclusive() bool {
 	return m.found() || m != nil && m.RCode == dnsmessage.RCodeNameError
 }
 
 const (
-	// refreshWait is how long after a refresh has begun a look-up still prefers to wait for it.
+	// refreshWait is how long a look-up waits for a refresh, from the start of that refresh, before it uses the cached
+	// answer.
 	refreshWait = 20 * time.Millisecond
 	// refreshInterval is the least time between two refreshes of an answer.
 	refreshInterval = 500 * time.Millisecond
@@ -115,10 +119,10 @@ const (
 	maxRemembered = 1024
 )
 
-// memory holds the last good answers about some hosts. Look-ups refresh them.
-type memory struct {
-	servers *servers
-	// unresolved, if set, is told each name for which no IPv4 address was found.
+// answerCache holds the last good answers about some hosts. Look-ups refresh them.
+type answerCache struct {
+	servers *nameServers
+	// unresolved, if set, is called with each name for which no IPv4 address was found.
 	unresolved func(name string)
 
 	mu      sync.Mutex
@@ -127,16 +131,16 @@ type memory struct {
 }
 
 type entry struct {
-	answer    *message      // nil before the first one
-	asked     time.Time     // when the last refresh began
-	refreshed chan struct{} // closed when that refresh has ended
+	answer           *message      // nil before the first one
+	refreshStartedAt time.Time     // when the last refresh began
+	refreshed        chan struct{} // closed when that refresh has ended
 }
 
-func newMemory(s *servers) *memory {
-	return &memory{servers: s, hosts: map[string]bool{}, entries: map[question]*entry{}}
+func newAnswerCache(s *nameServers) *answerCache {
+	return &answerCache{servers: s, hosts: map[string]bool{}, entries: map[question]*entry{}}
 }
 
-func (m *memory) remember(address string) {
+func (m *answerCache) remember(address string) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		host = address
@@ -148,9 +152,9 @@ func (m *memory) remember(address string) {
 	}
 }
 
-// wanted reports whether the answer to q is worth remembering: if it is about one of the hosts, with any suffix of the
-// search list, or a reverse look-up, which etcd makes to check a member's own certificate. m.mu is held.
-func (m *memory) wanted(q question) bool {
+// shouldCache reports whether the answer to q is worth remembering: if it is about one of the hosts, with any suffix of
+// the search list, or a reverse look-up, which etcd makes to check a member's own certificate. m.mu is held.
+func (m *answerCache) shouldCache(q question) bool {
 	for host := range m.hosts {
 		if strings.HasPrefix(q.name, host) || q.kind == dnsmessage.TypePTR {
 			return len(m.entries) < maxRemembered
@@ -160,14 +164,14 @@ func (m *memory) wanted(q question) bool {
 }
 
 // answer returns the answer to query, or nil.
-func (m *memory) answer(ctx context.Context, server string, query *message) *message {
+func (m *answerCache) answer(ctx context.Context, server string, query *message) *message {
 	e, remembered := m.refresh(server, query)
 	if !remembered {
 		return m.servers.ask(server, query)
 	}
 	var late <-chan time.Time
 	if e.answer.conclusive() {
-		late = time.After(refreshWait - time.Since(e.asked))
+		late = time.After(refreshWait - time.Since(e.refreshStartedAt))
 	}
 	select {
 	case <-e.refreshed:
@@ -181,21 +185,21 @@ func (m *memory) answer(ctx context.Context, server string, query *message) *mes
 
 // refresh asks the name servers in the background if the answer is one to remember, and returns its entry. A refresh
 // outlives its look-up, so that a late answer serves the next one.
-func (m *memory) refresh(server string, query *message) (_ entry, remembered bool) {
+func (m *answerCache) refresh(server string, query *message) (_ entry, remembered bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.entries[query.question]
 	switch {
-	case e == nil && !m.wanted(query.question):
+	case e == nil && !m.shouldCache(query.question):
 		return entry{}, false
 	case e == nil:
 		e = &entry{}
 		m.entries[query.question] = e
-	case time.Since(e.asked) < refreshInterval:
+	case time.Since(e.refreshStartedAt) < refreshInterval:
 		return *e, true
 	}
 	refreshed := make(chan struct{})
-	e.asked, e.refreshed = time.Now(), refreshed
+	e.refreshStartedAt, e.refreshed = time.Now(), refreshed
 	go func() {
 		defer close(refreshed)
 		answer := m.servers.ask(server, query)
@@ -210,26 +214,27 @@ func (m *memory) refresh(server string, query *message) (_ entry, remembered boo
 }
 
 const (
-	// turn is how long a name server may be silent before the next one is asked.
-	turn = 2 * time.Second
-	// shortTurn is the turn of a name server that was silent before. A search list needs several answers in a row.
-	shortTurn = 50 * time.Millisecond
+	// serverTimeout is how long a name server may be silent before the next one is asked.
+	serverTimeout = 2 * time.Second
+	// silentServerTimeout replaces serverTimeout for a name server that was silent before. A search list needs several
+	// answers in a row.
+	silentServerTimeout = 50 * time.Millisecond
 	// maxServers is how many name servers the system's resolver uses.
 	maxServers = 3
 	// maxPacketBytes exceeds the size that Go's resolver asks for.
 	maxPacketBytes = 4 << 10
 )
 
-// servers asks the name servers.
-type servers struct {
+// nameServers queries the name servers.
+type nameServers struct {
 	list func() []string // their addresses, in order
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	silent sync.Map // the addresses of those that have missed a turn, and not answered since
+	silent sync.Map // the addresses of those that have timed out, and not answered since
 }
 
-// configured returns the system's name servers.
-func configured() (all []string) {
+// systemNameServers returns the system's name servers.
+func systemNameServers() (all []string) {
 	text, _ := os.ReadFile("/etc/resolv.conf") // without it, only the resolver's own choice is asked
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Fields(line); len(f) > 1 && f[0] == "nameserver" && len(all) < maxServers {
@@ -241,15 +246,15 @@ func configured() (all []string) {
 	return all
 }
 
-// ask sends query to first, and then to the other servers in turn, until one gives a conclusive answer. An answer
-// still counts after its turn. ask returns nil if there is none.
-func (s *servers) ask(first string, query *message) (answer *message) {
+// ask sends query to first, and then to the other servers in turn, until one gives a conclusive answer. An answer still
+// counts after its server has timed out. ask returns nil if there is none.
+func (s *nameServers) ask(first string, query *message) (answer *message) {
 	order := append([]string{first}, slices.DeleteFunc(s.list(), func(name string) bool { return name == first })...)
 	answers, late := make(chan *message, len(order)), 0
 	for _, server := range order {
-		limit := turn
+		limit := serverTimeout
 		if _, silent := s.silent.Load(server); silent {
-			limit = shortTurn
+			limit = silentServerTimeout
 		}
 		go func() { answers <- s.exchange(server, query) }()
 		select {
@@ -270,7 +275,7 @@ func (s *servers) ask(first string, query *message) (answer *message) {
 
 // exchange returns one server's answer, or nil. It outlives the look-up, because a late answer shows that the server
 // is back.
-func (s *servers) exchange(server string, query *message) *message {
+func (s *nameServers) exchange(server string, query *message) *message {
 	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Silence)
 	defer cancel()
 	c, err := s.dial(ctx, "udp", server)

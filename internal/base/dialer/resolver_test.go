@@ -27,13 +27,14 @@ var dead = behaviour{delay: time.Hour}
 
 // network has the name servers "first" and "second".
 type network struct {
-	*memory
+	*answerCache
 	behaviours atomic.Pointer[map[string]behaviour]
 }
 
 func newNetwork(first, second behaviour) *network {
 	n := &network{}
-	n.memory = newMemory(&servers{list: func() []string { return []string{"first", "second"} }, dial: n.connect})
+	n.answerCache = newAnswerCache(&nameServers{list: func() []string { return []string{"first", "second"} },
+		dial: n.connect})
 	n.set(first, second)
 	return n
 }
@@ -92,31 +93,31 @@ func (n *network) expect(t *testing.T, name string, last byte, after time.Durati
 func TestSecondServerStandsIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(dead, behaviour{last: 2})
-		n.expect(t, "a.", 2, turn)
-		n.expect(t, "b.", 2, shortTurn)
+		n.expect(t, "a.", 2, serverTimeout)
+		n.expect(t, "b.", 2, silentServerTimeout)
 		n.set(behaviour{code: dnsmessage.RCodeServerFailure}, behaviour{last: 2})
 		n.expect(t, "a.", 2, 0)
-		n.set(behaviour{delay: turn / 2, last: 1}, behaviour{last: 2})
-		n.expect(t, "a.", 1, turn/2)
+		n.set(behaviour{delay: serverTimeout / 2, last: 1}, behaviour{last: 2})
+		n.expect(t, "a.", 1, serverTimeout/2)
 		n.set(behaviour{code: dnsmessage.RCodeNameError}, behaviour{last: 2})
 		n.expect(t, "a.", 0, 0)
-		n.set(behaviour{delay: 3 * turn, last: 1}, dead)
-		n.expect(t, "a.", 1, 3*turn)
+		n.set(behaviour{delay: 3 * serverTimeout, last: 1}, dead)
+		n.expect(t, "a.", 1, 3*serverTimeout)
 		time.Sleep(time.Minute) // the last exchange ends
 	})
 }
 
-// A search list works by denials, so a dead server must not delay each of them.
+// A search list is walked through negative answers, so a dead server must not delay each of them.
 func TestDeadServerDelaysOneDenial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: turn / 4, last: 1}
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: serverTimeout / 4, last: 1}
 		n := newNetwork(dead, unknown)
-		n.expect(t, "a.first.", 0, turn)
+		n.expect(t, "a.first.", 0, serverTimeout)
 		for range 30 {
-			n.expect(t, "a.next.", 0, shortTurn)
+			n.expect(t, "a.next.", 0, silentServerTimeout)
 		}
 		n.set(slow, unknown)
-		n.expect(t, "a.", 0, shortTurn)
+		n.expect(t, "a.", 0, silentServerTimeout)
 		n.expect(t, "a.", 1, slow.delay) // the late answer has restored its turn
 		time.Sleep(time.Minute)          // the last exchange ends
 	})
@@ -124,7 +125,7 @@ func TestDeadServerDelaysOneDenial(t *testing.T) {
 
 func TestFallbackDoesNotOverrule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: turn * 3 / 4, last: 1}
+		unknown, slow := behaviour{code: dnsmessage.RCodeNameError}, behaviour{delay: serverTimeout * 3 / 4, last: 1}
 		n := newNetwork(slow, unknown)
 		for range 20 { // the questions overlap
 			go n.expect(t, "a.", 1, slow.delay)
@@ -135,13 +136,13 @@ func TestFallbackDoesNotOverrule(t *testing.T) {
 		n = newNetwork(dead, slow)
 		n.servers.list = func() []string { return []string{"first", "second", "third"} }
 		(*n.behaviours.Load())["third"] = unknown
-		n.expect(t, "a.", 1, turn+slow.delay)
-		n.expect(t, "a.", 1, shortTurn+slow.delay)
+		n.expect(t, "a.", 1, serverTimeout+slow.delay)
+		n.expect(t, "a.", 1, silentServerTimeout+slow.delay)
 		time.Sleep(time.Minute) // the last exchange ends
 	})
 }
 
-func TestLastGoodAddress(t *testing.T) {
+func TestLastGoodAddressOutlastsADNSOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const member, other = "zk1.example.org.", "zk10.example.org."
 		unknown := behaviour{code: dnsmessage.RCodeNameError}
@@ -153,7 +154,7 @@ func TestLastGoodAddress(t *testing.T) {
 		n.expect(t, other, 1, 0)
 		n.set(dead, dead)
 		n.expect(t, member, 1, refreshWait)
-		n.expect(t, other, 0, turn+timeouts.Silence)
+		n.expect(t, other, 0, serverTimeout+timeouts.Silence)
 		n.set(unknown, unknown)
 		n.expect(t, member, 1, 0)
 		n.set(behaviour{delay: 5 * time.Second, last: 7}, dead) // it has moved
@@ -196,7 +197,7 @@ func TestTimeoutLeavesLookUpsOut(t *testing.T) {
 	})
 }
 
-func TestOwnName(t *testing.T) {
+func TestUnresolvedOwnNameWarnsOnce(t *testing.T) {
 	unknown := behaviour{code: dnsmessage.RCodeNameError}
 	for _, c := range []struct {
 		asked, address string

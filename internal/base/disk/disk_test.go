@@ -46,9 +46,10 @@ func TestWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestMakeDir(t *testing.T) {
+func TestMakeDirCreatesParentsAndRefusesAFile(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	if err := errors.Join(MakeDir(dir), MakeDir(dir), os.WriteFile(filepath.Join(dir, "file"), nil, 0o600)); err != nil {
+	if err := errors.Join(MakeDir(dir), MakeDir(dir),
+		os.WriteFile(filepath.Join(dir, "file"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	if err := MakeDir(filepath.Join(dir, "file")); !errors.Is(err, syscall.ENOTDIR) {
@@ -56,7 +57,7 @@ func TestMakeDir(t *testing.T) {
 	}
 }
 
-func TestInMemory(t *testing.T) {
+func TestInMemoryRecognizesTmpfs(t *testing.T) {
 	mounts, _ := os.ReadFile("/proc/mounts") // only Linux has it
 	if !strings.Contains(string(mounts), " /dev/shm tmpfs ") {
 		suite.Lacks(t, "a tmpfs at /dev/shm")
@@ -68,7 +69,7 @@ func TestInMemory(t *testing.T) {
 	}
 }
 
-func TestExplain(t *testing.T) {
+func TestExplainAdvisesOnlyOnAReadOnlyFileSystem(t *testing.T) {
 	for cause, want := range map[error]bool{syscall.EROFS: true, syscall.EACCES: false} {
 		got := Explain(&fs.PathError{Op: "open", Path: "/x", Err: cause})
 		if !errors.Is(got, cause) || strings.Contains(got.Error(), "ReadWritePaths") != want {

@@ -21,7 +21,7 @@ func wide(text string, high, low int) string {
 	return string(b)
 }
 
-func TestDecode(t *testing.T) {
+func TestDecodeConvertsMarkedTextToUTF8(t *testing.T) {
 	const text, plain = "dataDir=/srv/Zürich\r\n# 𝄞\r\n", "dataDir=/srv/Zürich\n# 𝄞\n"
 	for name, saved := range map[string]string{
 		"UTF-8":             text,
@@ -59,7 +59,7 @@ func TestReaderDoesNotWaitForMore(t *testing.T) {
 	}
 }
 
-func TestCheck(t *testing.T) {
+func TestCheckFindsTheFirstLineThatIsNotUTF8(t *testing.T) {
 	if line, err := Check([]byte("a\nZürich\n")); line != 0 || err != nil {
 		t.Errorf("UTF-8: line %d, %v", line, err)
 	}
@@ -68,7 +68,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestReadSecret(t *testing.T) {
+func TestReadSecretReturnsTheFirstLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "password")
 	for saved, want := range map[string]string{
 		"hunter 2":                      "hunter 2",
@@ -93,12 +93,13 @@ func TestReadSecret(t *testing.T) {
 	if err := os.WriteFile(path, []byte("h\xfcnter2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadSecret(path); !errors.Is(err, ErrEncoding) || !strings.Contains(err.Error(), path+":1: ") || strings.Contains(err.Error(), "nter2") {
+	if _, err := ReadSecret(path); !errors.Is(err, ErrEncoding) || !strings.Contains(err.Error(), path+":1: ") ||
+		strings.Contains(err.Error(), "nter2") {
 		t.Errorf("Latin-1: %v", err)
 	}
 }
 
-func TestLookupEnv(t *testing.T) {
+func TestLookupEnvStripsByteOrderMarkAndLineEnd(t *testing.T) {
 	t.Setenv("HQUORUM_TEST", "\ufeff a b \r\n")
 	if got, ok := LookupEnv("HQUORUM_TEST"); got != " a b " || !ok {
 		t.Errorf("%q, %v", got, ok)

@@ -27,14 +27,14 @@ type Config struct {
 	Path string
 	// Cache is default_ccache_name, with its parameters still in it.
 	Cache string
-	// Unread says why a file was skipped. It is nil if all were read.
+	// Unread is why a file was skipped. It is nil if all were read.
 	Unread error
 	// primaries has primary_kdc, or its older name master_kdc, by realm.
 	primaries map[string][]string
 }
 
-// ReadConfig reads a list of files, separated by colons, of which one must be readable. The default is KRB5_CONFIG, or else
-// /etc/krb5.conf.
+// ReadConfig reads a list of files, separated by colons, of which one must be readable. The default is KRB5_CONFIG, or
+// else /etc/krb5.conf.
 func ReadConfig(paths string) (*Config, error) {
 	paths = cmp.Or(paths, os.Getenv("KRB5_CONFIG"), "/etc/krb5.conf")
 	var p profile

@@ -27,9 +27,9 @@ const shortPause = 10 * time.Second
 
 // Account is a principal with its keytab.
 type Account struct {
-	keytab string
-	turn   chan struct{} // full during a login
-	last   atomic.Pointer[refusal]
+	keytab    string
+	loginLock chan struct{} // full during a login
+	last      atomic.Pointer[refusal]
 }
 
 type refusal struct {
@@ -44,7 +44,7 @@ var accounts sync.Map
 // AccountOf returns the process's Account for a principal and the path of its keytab.
 func AccountOf(principal, keytab string) *Account {
 	stored, _ := accounts.LoadOrStore([2]string{principal, keytab},
-		&Account{keytab: keytab, turn: make(chan struct{}, 1)})
+		&Account{keytab: keytab, loginLock: make(chan struct{}, 1)})
 	a, _ := stored.(*Account)
 	return a
 }
@@ -52,8 +52,8 @@ func AccountOf(principal, keytab string) *Account {
 // Try calls login, or returns the last refusal if it is too early for that. login reports whether the KDC answered.
 func (a *Account) Try(ctx context.Context, now time.Time, login func() (answered bool, err error)) error {
 	select {
-	case a.turn <- struct{}{}:
-		defer func() { <-a.turn }()
+	case a.loginLock <- struct{}{}:
+		defer func() { <-a.loginLock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}

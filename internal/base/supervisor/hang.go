@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// patience is how long a step may take before its part counts as hanging.
-	patience = 10 * time.Second
-	// label is the profiler label that names the part of a goroutine.
-	label = "observer"
+	// hangTimeout is how long a step may take before its part counts as hanging.
+	hangTimeout = 10 * time.Second
+	// profilerLabel is the profiler label that names the part of a goroutine.
+	profilerLabel = "observer"
 )
 
 // Step begins work that should take a moment, and returns the function that ends it. The part to which ctx belongs, if
@@ -28,7 +28,7 @@ func Within(ctx context.Context, expected time.Duration) (end func()) {
 		return func() {}
 	}
 	p := a.part
-	timer := time.AfterFunc(expected+patience, func() {
+	timer := time.AfterFunc(expected+hangTimeout, func() {
 		if p.hung.Add(1) == 1 {
 			p.logHang()
 		}
@@ -45,7 +45,7 @@ func Within(ctx context.Context, expected time.Duration) (end func()) {
 func (p *Part) logHang() {
 	var all strings.Builder
 	_ = pprof.Lookup("goroutine").WriteTo(&all, 1) // a Builder does not fail
-	own := fmt.Sprintf("%q:%q", label, p.name)
+	own := fmt.Sprintf("%q:%q", profilerLabel, p.name)
 	stacks := slices.DeleteFunc(strings.Split(all.String(), "\n\n"), func(s string) bool {
 		return !strings.Contains(s, own)
 	})
@@ -60,7 +60,7 @@ func Call[T any](p *Part, limit time.Duration, f func() T) (result T, ok bool) {
 		return result, false
 	}
 	results := make(chan T, 1)
-	var first sync.Once // of the end of f and the end of limit
+	var first sync.Once // decides whether f or the limit ended first
 	var late int32
 	go func() {
 		defer close(results)

@@ -14,8 +14,8 @@ import (
 // ErrPlanted is the value with which a test panics on purpose.
 var ErrPlanted = errors.New("a planted panic")
 
-// bug is a recovered panic.
-type bug struct {
+// panicError is a recovered panic.
+type panicError struct {
 	value    any
 	site     string // file:line
 	stack    []byte
@@ -23,10 +23,12 @@ type bug struct {
 }
 
 // Error leaves out the panic's value, which may contain data that the reader must not see.
-func (b *bug) Error() string { return "hquorum has hit a bug of its own; its log has the details" }
+func (b *panicError) Error() string {
+	return "hquorum has hit a bug of its own; its log has the details"
+}
 
-// rethrown passes a bug on to another goroutine. If nothing recovers it there, the runtime prints the original stack.
-type rethrown struct{ bug *bug }
+// rethrown passes a panic on to another goroutine. If nothing recovers it there, the runtime prints the original stack.
+type rethrown struct{ bug *panicError }
 
 func (r rethrown) String() string { return fmt.Sprintf("%v\n\n%s", r.bug.value, r.bug.stack) }
 
@@ -38,7 +40,7 @@ func Catch(f func()) (err error) {
 		case rethrown:
 			err = value.bug
 		default:
-			b := &bug{value: value, site: panicSite(), stack: debug.Stack()}
+			b := &panicError{value: value, site: panicSite(), stack: debug.Stack()}
 			if cause, _ := value.(error); inOwnTest() && !errors.Is(cause, ErrPlanted) {
 				go panic(rethrown{b}) // where nothing recovers it
 				select {}
@@ -68,21 +70,21 @@ func panicSite() string {
 
 // report fails the part to which ctx belongs, if there is one and err is a panic from Catch.
 func report(ctx context.Context, err error) {
-	if b, is := errors.AsType[*bug](err); is && attemptOf(ctx) != nil {
+	if b, is := errors.AsType[*panicError](err); is && attemptOf(ctx) != nil {
 		attemptOf(ctx).fail(b)
 	}
 }
 
 // Rethrow panics in this goroutine if err is a panic from Catch.
 func Rethrow(err error) {
-	if b, is := errors.AsType[*bug](err); is {
+	if b, is := errors.AsType[*panicError](err); is {
 		panic(rethrown{b})
 	}
 }
 
 // Try calls f, and reports whether it returned without a panic. It does not allocate.
 func (p *Part) Try(f func()) bool {
-	b, panicked := errors.AsType[*bug](Catch(f))
+	b, panicked := errors.AsType[*panicError](Catch(f))
 	if panicked {
 		p.record(b)
 	}
@@ -90,17 +92,17 @@ func (p *Part) Try(f func()) bool {
 }
 
 // record counts a panic, and logs it if it is the first at its site.
-func (p *Part) record(b *bug) {
+func (p *Part) record(b *panicError) {
 	if b.recorded.Swap(true) {
 		return
 	}
 	p.beginProbation()
 	p.mu.Lock()
-	known := p.logged[b.site]
+	alreadyLogged := p.logged[b.site]
 	p.logged[b.site] = true
 	p.panics++
 	p.mu.Unlock()
-	if !known {
+	if !alreadyLogged {
 		p.log.Error().Str("panic", fmt.Sprint(b.value)).Bytes("stack", b.stack).
 			Msg("an observer has panicked; clients are not affected, but please report this bug")
 	}

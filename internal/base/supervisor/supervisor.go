@@ -73,13 +73,13 @@ type Part struct {
 	name    string
 	log     zerolog.Logger
 	down    atomic.Int32 // loops that wait for their restart
-	hung    atomic.Int32 // steps that have outlasted patience
+	hung    atomic.Int32 // steps that have outlasted hangTimeout
 	overdue atomic.Int32 // functions for which Call no longer waits
 
-	mu      sync.Mutex
-	panics  int
-	trusted time.Time       // when the probation ends
-	logged  map[string]bool // by the site of the panic
+	mu            sync.Mutex
+	panics        int
+	probationEnds time.Time       // when the probation ends
+	logged        map[string]bool // the sites of the panics that have been logged
 }
 
 // State describes a part.
@@ -96,14 +96,14 @@ func (p *Part) State() State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	hangs := p.hung.Load() > 0
-	failed := hangs || p.down.Load() > 0 || time.Now().Before(p.trusted)
+	failed := hangs || p.down.Load() > 0 || time.Now().Before(p.probationEnds)
 	return State{Name: p.name, Failed: failed, Hangs: hangs, Panics: p.panics}
 }
 
 func (p *Part) beginProbation() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.trusted = time.Now().Add(probation)
+	p.probationEnds = time.Now().Add(probation)
 }
 
 // Run calls loop, and waits for it and for the goroutines that it starts with Go. If one of them panics, Run cancels
@@ -124,7 +124,7 @@ func (p *Part) Run(ctx context.Context, loop func(context.Context)) {
 	}
 	select {
 	case <-ended:
-	case <-time.After(patience):
+	case <-time.After(hangTimeout):
 	}
 }
 
@@ -183,7 +183,7 @@ func (p *Part) attempt(ctx context.Context, f func(context.Context)) error {
 		defer Step(ctx)()
 		<-ended
 	})()
-	pprof.Do(ctx, pprof.Labels(label, p.name), func(ctx context.Context) {
+	pprof.Do(ctx, pprof.Labels(profilerLabel, p.name), func(ctx context.Context) {
 		report(ctx, Catch(func() { f(ctx) }))
 	})
 	a.running.Wait()
@@ -191,7 +191,7 @@ func (p *Part) attempt(ctx context.Context, f func(context.Context)) error {
 	return a.err
 }
 
-func (a *attempt) fail(b *bug) {
+func (a *attempt) fail(b *panicError) {
 	a.part.record(b)
 	a.settle.Do(func() {
 		a.err = b

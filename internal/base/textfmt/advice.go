@@ -11,14 +11,14 @@ import (
 //
 // It also has the texts that show a visitor, who has no login, that something is hidden and how to see it.
 
-var command atomic.Bool
+var isCommand atomic.Bool
 
 // AdviseFlags declares that this process is the command hquorum. Call it first of all: some texts are made only once.
-func AdviseFlags() { command.Store(true) }
+func AdviseFlags() { isCommand.Store(true) }
 
-// FlagOrField returns the words for this process.
+// FlagOrField returns forCommand in the hquorum command, and forProgram in any other program.
 func FlagOrField(forCommand, forProgram string) string {
-	if command.Load() {
+	if isCommand.Load() {
 		return forCommand
 	}
 	return forProgram
@@ -26,8 +26,8 @@ func FlagOrField(forCommand, forProgram string) string {
 
 var commandOrFlag = regexp.MustCompile("`[^`]*`|\\B--[a-z][a-z=-]*")
 
-// ServeFlags returns a text whose flags are those of the quorum's servers. For a Go program, it names their command too.
-// Commands in backquotes stay as they are.
+// ServeFlags adapts a text that names flags of the quorum's servers. In a Go program, it puts `hquorum serve` before
+// each flag. Commands in backquotes stay as they are.
 func ServeFlags(text string) string {
 	return FlagOrField(text, commandOrFlag.ReplaceAllStringFunc(text, func(found string) string {
 		if found[0] == '`' {
@@ -45,11 +45,11 @@ func SilenceOption(entry string) string {
 // CountersOption names the setting that lets the checks read a region server's counters.
 func CountersOption() string { return FlagOrField("--hbase-counters", "lookout.Options.Counters") }
 
-// AdminPort says how to ask hquorum what its client port does not tell.
+// AdminPort returns the phrase for how to get the information that hquorum does not serve on its client port.
 func AdminPort() string { return FlagOrField("with --admin", "on its admin port") }
 
-// fields has the Go field for each flag that an error of a server can name.
-var fields = map[string]string{
+// fieldOfFlag has the Go field for each flag that an error of a server can name.
+var fieldOfFlag = map[string]string{
 	"--data-dir": "Dir", "--etcd-quota": "Quota", "--journal-dir": "Journal", "--prefix": "Prefix",
 	"--jute-maxbuffer": "MaxBuffer",
 
@@ -63,14 +63,14 @@ var fields = map[string]string{
 	"--restored": "`hquorum serve --restored`", // no field does that
 }
 
-// FlagsAsFields returns the error of a server, which may be nil, for the Go program that runs that server. Its text names
-// fields in place of hquorum's flags. Commands in backquotes, and etcd's own flags, stay as they are.
+// FlagsAsFields rewords a server's error, which may be nil, for the Go program that runs that server. The new text
+// names fields in place of hquorum's flags. Commands in backquotes, and etcd's own flags, stay as they are.
 func FlagsAsFields(err error) error {
-	if err == nil || command.Load() {
+	if err == nil || isCommand.Load() {
 		return err
 	}
 	text := commandOrFlag.ReplaceAllStringFunc(err.Error(), func(found string) string {
-		return cmp.Or(fields[found], found)
+		return cmp.Or(fieldOfFlag[found], found)
 	})
 	if text == err.Error() {
 		return err
@@ -89,7 +89,7 @@ func (e *reworded) Unwrap() error { return e.cause }
 // HiddenFromVisitors completes a sentence such as "the reason is".
 const HiddenFromVisitors = "hidden from visitors"
 
-// VisitorAdvice says how to see what is hidden.
+// VisitorAdvice returns advice on how to see what is hidden.
 func VisitorAdvice() string {
 	return "to see everything, " + FlagOrField(
 		"run hquorum as root on a server without --admin or --zk, "+
@@ -97,12 +97,13 @@ func VisitorAdvice() string {
 		"serve Lookout.Unrestricted behind a login")
 }
 
-// LoginAdvice says how to read the znodes that ACLs hide from this process.
+// LoginAdvice returns advice on how to read the znodes that ACLs hide from this process.
 func LoginAdvice() string {
 	return "log in as HBase's user, for example with " + FlagOrField("--zk-sasl-keytab", "access.Access")
 }
 
-// Withhold replaces a text that says what was not checked, and may name something protected. It keeps an empty one.
+// Withhold returns a placeholder for a text that lists what was not checked, and that may name something protected. An
+// empty text stays empty.
 func Withhold(text string) string {
 	if text == "" {
 		return ""

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFields(t *testing.T) {
+func TestFlagsBecomeFieldsOutsideBackquotes(t *testing.T) {
 	for text, want := range map[string]string{
 		"start it or check --etcd-endpoints":           "start it or check Endpoints",
 		"check --etcd-user and --etcd-password-file":   "check User and PasswordFile",
@@ -20,13 +20,13 @@ func TestFields(t *testing.T) {
 	}
 }
 
-func TestOnlyTheCommandIsToldOfFlags(t *testing.T) {
+func TestOnlyTheCommandGetsBareFlags(t *testing.T) {
 	const text = "raise --etcd-quota, or run `hquorum rs --dead`"
 	if got, want := ServeFlags(text), "raise `hquorum serve --etcd-quota`, or run `hquorum rs --dead`"; got != want {
 		t.Errorf("in a program, Serve() = %q; want %q", got, want)
 	}
 	AdviseFlags()
-	defer command.Store(false)
+	defer isCommand.Store(false)
 	if got := ServeFlags(text); got != text {
 		t.Errorf("in the command, Serve() = %q; want %q", got, text)
 	}

@@ -71,7 +71,7 @@ func units(d, large time.Duration, name string, small time.Duration, rest string
 
 var plainPattern = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
-// ShellQuote returns a word that a shell reads as text.
+// ShellQuote quotes text as one word for a shell. The source of truth is POSIX's Shell Command Language.
 func ShellQuote(text string) string {
 	if plainPattern.MatchString(text) {
 		return text

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestNumbers(t *testing.T) {
+func TestCountAndTimesMatchTheirNumber(t *testing.T) {
 	for n, want := range map[int]string{
 		0: "0 tables, 0 times", 1: "1 table, once", 2: "2 tables, twice", 1000: "1,000 tables, 1,000 times",
 	} {
@@ -15,7 +15,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-func TestText(t *testing.T) {
+func TestDurationRoundsDownToTwoUnits(t *testing.T) {
 	for _, c := range []struct {
 		d    time.Duration
 		want string
@@ -39,7 +39,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-func TestQuote(t *testing.T) {
+func TestShellQuoteQuotesOnlyWhatAShellWouldInterpret(t *testing.T) {
 	for text, want := range map[string]string{
 		"/var/lib/zk-1": "/var/lib/zk-1", "": "''", "a b": "'a b'", "$HOME": "'$HOME'", "it's": `'it'\''s'`,
 	} {

@@ -9,11 +9,11 @@ import (
 const (
 	// Memory is how long a delay counts.
 	Memory = 4 * Silence
-	// sampleInterval is the longest time between two measurements. Each stands for that time, too.
+	// sampleInterval is the longest time between two measurements. Each measurement also represents that time.
 	sampleInterval = time.Second
 )
 
-// Delays measures for how much of the last Memory something has been slow. The zero value is ready for use.
+// Delays measures how much of the last Memory something has been slow. The zero value is ready for use.
 type Delays struct {
 	mu    sync.Mutex
 	spans []span // in order, and without overlaps
@@ -22,7 +22,7 @@ type Delays struct {
 type span struct{ from, to time.Time }
 
 // Observe records a wait that has just ended. One wait counts for half of Silence at most, because a single stall that
-// is over says little about the future.
+// is over predicts little about the future.
 func (d *Delays) Observe(took time.Duration) {
 	if took < Slow {
 		return

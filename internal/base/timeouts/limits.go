@@ -8,7 +8,7 @@ package timeouts
 
 import "time"
 
-// Limits holds the durations that decide whether a server serves. TestLimits checks the following inequalities, with
+// Limits holds the durations that decide whether a server serves. A test checks the following inequalities, with
 // and without Slack.
 //
 // Safety rests on these:
@@ -17,9 +17,9 @@ import "time"
 //	0 < Margin                a server stops answering before the others can consider it dead
 //	Stale ≤ Lease - Margin    so it has stopped answering reads by then, too
 //
-// These keep slow from being taken for dead. The last two need at least the default tick.
+// These keep a slow server from being taken for a dead one. The last two need at least the default tick.
 //
-//	Slack ≤ 10 ticks          slow disks hold no client for ever
+//	Slack ≤ 10 ticks          slow disks never hold a client forever
 //	Stale < Silence           a server holds its clients before it disconnects them
 //	Silence ≤ Request         a single request does not give up before the server does
 //	2 × Election ≤ Stale      reads go on until the followers replace a hung leader
@@ -66,7 +66,7 @@ func (l Limits) Slack(flush time.Duration) time.Duration {
 	return min(slackFlushes*flush, 2*l.Silence)
 }
 
-// These say when a disk or a member is slow, and when it hangs. TestThresholds checks the following inequalities.
+// These thresholds define when a disk or a member is slow, and when it hangs. A test checks these inequalities.
 //
 //	Slow < Election        a slow leader hands over before it loses its followers
 //	HungFlush < Silence    a hung disk is reported before the member's clients are gone
@@ -75,25 +75,27 @@ func (l Limits) Slack(flush time.Duration) time.Duration {
 //
 // A member that has waited for Election cannot lead, and one that has waited for Silence hangs.
 const (
-	// Hesitant is the flush above which a check of the disk reports it.
+	// Hesitant is the flush time above which a check of the disk warns.
 	Hesitant = 50 * time.Millisecond
 	// Slow is the shortest wait that counts as a delay. A healthy disk or store takes milliseconds.
 	Slow = 250 * time.Millisecond
 	// HungFlush is how long a single flush may take before the disk counts as hung.
 	HungFlush = 3 * time.Second
-	// Stuck is the flush from which a disk gets no Slack, with the default tick.
+	// Stuck is the flush time from which a disk gets no Slack, with the default tick.
 	Stuck = Silence * 3 / 4
-	// Answer is how long another member may take to answer, and Evidence is how long its answer holds.
+	// Answer is how long another member may take to respond, and Evidence is how long its response stays valid.
 	Answer   = 2 * time.Second
 	Evidence = 8 * time.Second
 
-	// A database is locked if it has been silent for CommitFlushes times as long as a flush takes.
+	// A database counts as locked if a read has waited CommitFlushes times as long as a flush takes.
 	CommitFlushes = 8
-	// A slow disk gets a Slack of slackFlushes. A linearizable read of a busy etcd takes up to ten.
+	// A slow disk gets a Slack of slackFlushes times its flush time. A linearizable read of a busy etcd takes up to ten
+	// flushes.
 	slackFlushes = 5
-	// A member hands its work to another one that is Clearly times faster. It stays aside while that one is Still times
-	// faster, so that one more wait elsewhere does not bring it back.
+	// A member hands its work to another one that is faster by the factor Clearly. It stays aside while the other one
+	// is faster by the factor Still, so that one more wait elsewhere does not bring it back.
 	Clearly, Still = 4, 2
-	// A read of an external etcd is late if it takes Late times as long as those of a majority, and Slow more.
+	// A read of an external etcd is late if it takes longer than a majority's reads, multiplied by the factor Late,
+	// plus Slow.
 	Late = 3
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestLimits(t *testing.T) {
+func TestLimitsSatisfyTheirInequalities(t *testing.T) {
 	for _, tick := range []time.Duration{time.Millisecond, 100 * time.Millisecond, time.Second, Tick, time.Minute} {
 		for _, flush := range []time.Duration{0, Slow, tick, 3 * tick, time.Hour} {
 			l := ForTick(tick)
@@ -33,7 +33,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-func TestThresholds(t *testing.T) {
+func TestThresholdsSatisfyTheirInequalities(t *testing.T) {
 	for inequality, holds := range map[string]bool{
 		"Slow < Election":       Slow < Election,
 		"HungFlush < Silence":   HungFlush < Silence,
@@ -46,7 +46,7 @@ func TestThresholds(t *testing.T) {
 	}
 }
 
-func TestAsk(t *testing.T) {
+func TestHedgeReturnsTheFirstResponse(t *testing.T) {
 	errAway, errNo := errors.New("away"), errors.New("no")
 	type attempt struct {
 		seconds time.Duration
@@ -88,7 +88,7 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-func TestMark(t *testing.T) {
+func TestMarkOnlyMovesForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m Mark
 		began := time.Now()
@@ -105,7 +105,7 @@ func TestMark(t *testing.T) {
 	})
 }
 
-func TestSlack(t *testing.T) {
+func TestOnlyASlowDiskThatWorksGetsSlack(t *testing.T) {
 	const s = time.Second
 	for flush, want := range map[time.Duration]time.Duration{
 		0: 0, Slow - 1: 0, s: 5 * s, 3 * s: 15 * s, Stuck - 1: 20 * s,
@@ -117,7 +117,7 @@ func TestSlack(t *testing.T) {
 	}
 }
 
-func TestDelays(t *testing.T) {
+func TestDelaysCountRecentSlowTimeOnce(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		waits                    int

@@ -20,9 +20,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// Hedge makes a call whose request may get lost. While the call is silent, Hedge repeats it at each interval, without
-// abandoning the earlier attempts. It returns the outcome of the first attempt, unless a later one is answered sooner.
-// unanswered reports whether an error is no answer.
+// Hedge makes a hedged request, for a call whose request may get lost. While the call has no response, Hedge repeats it
+// at each interval, without abandoning the earlier attempts. It returns the outcome of the first attempt, unless a
+// later one is answered sooner. unanswered reports whether an error means that there was no response.
 //
 // The attempts run concurrently, and all have ended when Hedge returns.
 func Hedge[T any](
@@ -57,8 +57,8 @@ func Hedge[T any](
 	return value, err
 }
 
-// Mark is a time up to which something is known to hold. It only moves forward, and takes no lock. The zero value
-// covers no time.
+// Mark is a watermark: a time up to which something is known to hold. It only moves forward, and takes no lock. The
+// zero value covers no time.
 type Mark struct{ at atomic.Pointer[position] }
 
 type position struct {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTooOld(t *testing.T) {
+func TestOnlyReleasesBeforeOldestAreTooOld(t *testing.T) {
 	for release, want := range map[string]bool{
 		"1.1.0": true, "1.6.9": true, Oldest: false, Number: false, "1.10.0": false, "": false, "unknown": false,
 	} {
@@ -16,8 +16,8 @@ func TestTooOld(t *testing.T) {
 	}
 }
 
-// TestChangelog checks that the first section of CHANGELOG.md is for this release.
-func TestChangelog(t *testing.T) {
+// The first section of CHANGELOG.md must be for this release.
+func TestChangelogBeginsWithThisRelease(t *testing.T) {
 	text, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
