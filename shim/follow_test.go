@@ -22,7 +22,7 @@ func (departures) Delete(znode.Path, znode.Zxid) {}
 func (departures) Ready(znode.Zxid, time.Time)   {}
 func (f departures) Departed(d shim.Departure)   { f(d) }
 
-func TestDeparture(t *testing.T) {
+func TestDepartureIsRecordedOnlyForNotedZnodes(t *testing.T) {
 	only := shim.Config{Noted: func(p znode.Path) bool { return p == "/hbase/lock" }}
 	t.Run("by default", func(t *testing.T) { checkDeparture(t, shim.Config{}, "/hbase/master") })
 	t.Run("with a filter", func(t *testing.T) { checkDeparture(t, only, "/hbase/lock") })

@@ -30,7 +30,7 @@ type About struct {
 func (s *Server) About() About {
 	a := About{
 		ID: s.cfg.ID, Version: s.cfg.Version, MaxClientCnxns: max(s.cfg.MaxClientCnxns, 0), MaxBuffer: s.cfg.MaxBuffer,
-		KeepsDepartures: s.cfg.Noted != nil, Copy: s.copy(), MaxMulti: s.maxMulti(),
+		KeepsDepartures: s.cfg.Noted != nil, Copy: s.copyStatus(), MaxMulti: s.maxMulti(),
 	}
 	s.listeners.mu.Lock()
 	defer s.listeners.mu.Unlock()

@@ -15,14 +15,16 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Store returns what holds the tree. Its calls are measured, and it refuses writes once a later version has converted
-// the tree.
+// This file gives the program that embeds a server direct access to its tree, its watches and its components.
+
+// Store returns the store that holds the tree. Its calls are measured, and it refuses writes once the server has
+// retired, for example because a later version has converted the tree.
 func (s *Server) Store() store.Store { return s.store }
 
 // Replica returns the tree in memory.
 func (s *Server) Replica() *replica.Replica { return s.replica }
 
-// Words returns what answers the four-letter words.
+// Words returns the handler of the four-letter words.
 func (s *Server) Words() *admin.Words { return s.words }
 
 // Log returns the server's log.
@@ -37,23 +39,23 @@ func (s *Server) Lost() error { return s.loss.err.get() }
 // HistoryProblem returns why the history cannot be written now, or nil.
 func (s *Server) HistoryProblem() error { return s.history.Problem() }
 
-// Withhold keeps clients away for a reason, until it is called with nil.
+// Withhold disconnects and refuses clients for the given reason, until it is called with nil.
 func (s *Server) Withhold(why error) { s.state.withheld.set(why) }
 
 // StepAside asks the clients to move to faster servers, until it is called with nil.
 func (s *Server) StepAside(why error) { s.state.aside.set(why) }
 
-// Aside returns the reason that StepAside was last given.
+// Aside returns the reason that was last passed to StepAside.
 func (s *Server) Aside() error { return s.state.aside.get() }
 
-// FollowEtcd tells the server how long its embedded etcd needs for a flush, and for a round trip to a majority.
+// FollowEtcd gives the server functions that return how long its embedded etcd needs for a flush, and for a round trip
+// to a majority.
 func (s *Server) FollowEtcd(flush, distance func() time.Duration) {
 	s.committer.FollowEtcd(flush, distance)
 }
 
-// Read returns the znode at p, which must not be modified, and the sorted names of
-// its children; ok is false if there is no such znode. Nobody's permission is
-// asked.
+// Read returns the znode at p, which must not be modified, and the sorted names of its children. ok is false if there
+// is no such znode. ACLs are not checked.
 func (s *Server) Read(p znode.Path) (n *tree.Node, children []string, ok bool) {
 	s.replica.View(func(v *replica.View) {
 		if n = v.Node(p); n != nil {
@@ -63,7 +65,7 @@ func (s *Server) Read(p znode.Path) (n *tree.Node, children []string, ok bool) {
 	return n, children, ok
 }
 
-// Schemes returns the schemes by which ACLs name who may do what, each with a znode that has it.
+// Schemes returns the schemes that the tree's ACLs use, each with the path of one znode that uses it.
 func (s *Server) Schemes() map[string]znode.Path {
 	found := map[string]znode.Path{}
 	s.replica.View(func(v *replica.View) {
@@ -78,11 +80,11 @@ func (s *Server) Schemes() map[string]znode.Path {
 
 // Watches counts the watches of this server's clients.
 type Watches struct {
-	// Total is how many there are.
+	// Total is the number of watches.
 	Total int
-	// BySession is how many each session has.
+	// BySession is the number of watches of each session.
 	BySession map[znode.SessionID]int
-	// ByPath is how many there are at each path, sorted by path.
+	// ByPath is the number of watches at each path, sorted by path.
 	ByPath []PathWatches
 }
 
@@ -92,8 +94,8 @@ type PathWatches struct {
 	Count int
 }
 
-// Watches counts the watches that this server's clients have set: of data and of
-// children, each for itself; a persistent one is both.
+// Watches counts the watches that this server's clients have set. Data watches and child watches count separately, and
+// a persistent watch counts as both.
 func (s *Server) Watches() Watches {
 	bySession, byPath := s.watches.Counts()
 	w := watchesOf(bySession)

@@ -9,7 +9,7 @@ import (
 // authors remembers which clients requested the most recent transactions. The replica's lock guards it.
 type authors struct {
 	addresses map[znode.SessionID]string
-	last      [treeQueue]author // a ring indexed by count
+	recent    [treeQueue]author // a ring indexed by count
 	count     int
 }
 
@@ -19,8 +19,8 @@ type author struct {
 	address string
 }
 
-// begin loads the existing sessions, at the start and whenever the tree is replaced.
-func (a *authors) begin(v *replica.View) {
+// reset loads the existing sessions, at the start and whenever the tree is replaced.
+func (a *authors) reset(v *replica.View) {
 	a.addresses = map[znode.SessionID]string{}
 	for id, session := range v.Sessions() {
 		a.addresses[id] = session.Client.Address
@@ -37,7 +37,7 @@ func (a *authors) applied(zxid znode.Zxid, t *record.Txn) {
 			a.addresses[c.ID] = c.Session.Client.Address
 		}
 	}
-	a.last[a.count%len(a.last)] = author{zxid, t.Session, a.addresses[t.Session]}
+	a.recent[a.count%len(a.recent)] = author{zxid, t.Session, a.addresses[t.Session]}
 	a.count++
 	for i := range t.Changes {
 		if c := &t.Changes[i]; c.Kind == record.SessionEnded {
@@ -51,8 +51,8 @@ func (a *authors) applied(zxid znode.Zxid, t *record.Txn) {
 func (s *Server) Author(zxid znode.Zxid) (session znode.SessionID, address string, known bool) {
 	s.replica.View(func(*replica.View) {
 		a := &s.authors
-		for i := a.count - 1; !known && i >= max(a.count-len(a.last), 0); i-- {
-			if by := &a.last[i%len(a.last)]; by.zxid == zxid {
+		for i := a.count - 1; !known && i >= max(a.count-len(a.recent), 0); i-- {
+			if by := &a.recent[i%len(a.recent)]; by.zxid == zxid {
 				session, address, known = by.session, by.address, true
 			}
 		}

@@ -16,11 +16,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file creates the server's components, and connects them to each other.
+
 // build creates the parts that need a loaded replica, in the order of their dependencies.
 func (s *Server) build() {
 	outbox := conn.NewOutbox()
 	s.committer = s.newCommitter(outbox)
-	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Members: s.members(),
+	s.relay = relay.NewServer(relay.Options{Committer: s.committer, Replica: s.replica, Members: s.relayMembers(),
 		Log: s.log})
 	s.sessions = s.newSessions()
 	s.crashes = s.newCrashDetector()
@@ -48,10 +50,10 @@ func (s *Server) newCommitter(outbox *conn.Outbox) *commit.Committer {
 		Noted:        c.Noted,
 		Observe:      s.onBatch,
 		Flush:        outbox.Flush,
-		Diverged:     s.diverged,
+		Diverged:     s.onDiverged,
 	}
 	if c.Relay != nil {
-		o.Relay = &relay.Dialer{Secret: s.replica.Secret, Members: s.members(), Connect: c.Relay.Dial}
+		o.Relay = &relay.Dialer{Secret: s.replica.Secret, Members: s.relayMembers(), Connect: c.Relay.Dial}
 		o.Address = c.Relay.Address
 		o.ShouldWrite = c.Relay.Leads
 	}
@@ -76,11 +78,11 @@ func (s *Server) newSessions() *session.Manager {
 }
 
 func (s *Server) newWords() *admin.Words {
-	answered := s.cfg.Whitelist
+	whitelist := s.cfg.Whitelist
 	if !s.cfg.NoReadOnly { // clients use isro to find a server that is not read-only
-		answered = append(answered[:len(answered):len(answered)], "isro")
+		whitelist = append(whitelist[:len(whitelist):len(whitelist)], "isro")
 	}
-	words := admin.NewWords(adminSource{s}, answered)
+	words := admin.NewWords(adminSource{s}, whitelist)
 	if len(s.cfg.RequireAuth) > 0 {
 		words.RequireLogin()
 	}
@@ -128,8 +130,8 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 	})
 }
 
-// maxMulti returns About.MaxMulti. It leaves an eighth of the store's limit free, because a record can be a little
-// larger than its request.
+// maxMulti returns the size of the longest multi, as in About.MaxMulti. It leaves an eighth of the store's limit free,
+// because a record can be a little larger than its request.
 func (s *Server) maxMulti() int {
 	return max(s.cfg.MaxBuffer, min(s.cfg.maxMulti, s.store.Limits().Bytes/8*7))
 }

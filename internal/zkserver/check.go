@@ -16,6 +16,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file checks the integrity of the data. A background loop verifies the checksums in the store. If the log carries
+// a digest that differs from this server's own, the loop compares the tree in memory with the stored one.
+
 // ErrDamaged means that the stored data is not what was written.
 var ErrDamaged = record.ErrDamaged
 
@@ -23,7 +26,7 @@ var ErrDamaged = record.ErrDamaged
 var ErrDiverged = errors.New("the tree in memory differs from the stored one")
 
 const (
-	// The background check rests for checkRestFactor times as long as it ran, within these bounds.
+	// The background check pauses for checkRestFactor times as long as it ran, within the two bounds.
 	checkRestFactor  = 1000
 	minCheckInterval = 10 * time.Second
 	maxCheckInterval = 15 * time.Minute
@@ -31,17 +34,17 @@ const (
 	minCheckDelay = time.Second
 	// catchUpTimeout is how long Check waits for the tree in memory to reach the stored one.
 	catchUpTimeout = 30 * time.Second
-	// busyWrites is the number of writes a second above which a check that is due waits for a calmer moment.
+	// busyWrites is the rate of writes per second above which a check is postponed.
 	busyWrites = 5000
 )
 
 // checkState holds what the background check has found, and what it is asked to do next. Any goroutine may set the two
 // flags, and then calls request. Only checkInBackground clears them.
 type checkState struct {
-	wanted   chan struct{} // capacity 1; requests an early check
-	disputed atomic.Bool   // another server has written a digest that differs from ours
-	headless atomic.Bool   // a probe has found that the store's head is not the expected one
-	damage   health        // what the last completed check found; nil if the data was intact
+	wanted        chan struct{} // capacity 1; requests an early check
+	digestDiffers atomic.Bool   // another server has written a digest that differs from ours
+	headDiffers   atomic.Bool   // a probe has found that the store's head is not the expected one
+	damage        atomicError   // what the last completed check found; nil if the data was intact
 }
 
 // request makes the next background check start early.
@@ -132,7 +135,8 @@ func (s *Server) Check(ctx context.Context) (Checked, error) {
 	}
 	var own record.Digest
 	if own, c.Compared = s.replica.DigestAt(c.Zxid); c.Compared && own != c.digest {
-		s.diverged(fmt.Errorf("its digest at zxid 0x%x is %x, but should be %x", int64(c.Zxid), own.Sum, c.digest.Sum))
+		s.onDiverged(fmt.Errorf("its digest at zxid 0x%x is %x, but should be %x",
+			int64(c.Zxid), own.Sum, c.digest.Sum))
 		return Checked{}, s.store.reason()
 	}
 	return c, nil
@@ -150,8 +154,8 @@ func (s *Server) catchUp(ctx context.Context, rev store.Revision) error {
 	return err
 }
 
-// diverged stops serving, because the tree in memory cannot be trusted.
-func (s *Server) diverged(why error) {
+// onDiverged stops serving, because the tree in memory cannot be trusted.
+func (s *Server) onDiverged(why error) {
 	s.retire(fmt.Errorf("%w (%w): restart this server, and test the machine's memory", ErrDiverged, why))
 }
 
@@ -176,20 +180,20 @@ func (s *Server) verify(ctx context.Context) (err error) {
 	return err
 }
 
-// verifyHead compares the store's head with the known one, and has a difference looked into.
+// verifyHead compares the store's head with the expected one, and requests a check if they differ.
 func (s *Server) verifyHead(ctx context.Context) error {
 	err := s.checksums.VerifyHead(ctx, s.replica.Wait)
 	if errors.Is(err, ErrDamaged) {
-		s.checks.headless.Store(true)
+		s.checks.headDiffers.Store(true)
 		s.checks.request()
 	}
 	return err
 }
 
-// compareDigest compares a digest from the log with this server's own.
+// compareDigest compares a digest from the log with this server's own, and requests a check if they differ.
 func (s *Server) compareDigest(theirs record.Digest) {
 	if own, known := s.replica.DigestAt(theirs.Zxid); known && theirs.Zxid != 0 && own != theirs {
-		s.checks.disputed.Store(true)
+		s.checks.digestDiffers.Store(true)
 		s.checks.request()
 	}
 }
@@ -197,18 +201,18 @@ func (s *Server) compareDigest(theirs record.Digest) {
 // checkInBackground verifies the stored data periodically, until Close.
 func (s *Server) checkInBackground() {
 	for rest := minCheckInterval; s.store.retired() == nil; {
-		s.seal()
+		s.ensureChecksum()
 		if s.checks.waitUntilDue(s.ctx, s.replica, rest); s.ctx.Err() != nil {
 			return
 		}
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
-		if s.checks.headless.Swap(false) {
-			_ = s.checkContinuity(ctx) // the next probe asks again
+		if s.checks.headDiffers.Swap(false) {
+			_ = s.checkContinuity(ctx) // the next probe requests it again
 		}
 		var err error
-		if s.checks.disputed.Swap(false) {
-			err = s.settleDispute(ctx)
+		if s.checks.digestDiffers.Swap(false) {
+			err = s.resolveDigestMismatch(ctx)
 		} else {
 			err = s.verify(ctx)
 		}
@@ -220,16 +224,16 @@ func (s *Server) checkInBackground() {
 	}
 }
 
-// seal writes a record if the last one has no checksum, as after an upgrade.
-func (s *Server) seal() {
+// ensureChecksum writes a record if the last one has no checksum, as after an upgrade.
+func (s *Server) ensureChecksum() {
 	if !s.checksums.Sealed() && s.Health() == nil {
 		_ = s.committer.AppendNoOp(s.ctx) // retried after the next check
 	}
 }
 
-// settleDispute lets the stored data decide whose digest is right. If ours is, this server writes
+// resolveDigestMismatch lets the stored data decide whose digest is right. If ours is, this server writes
 // the next record, whose digest makes the other one check its own tree.
-func (s *Server) settleDispute(ctx context.Context) error {
+func (s *Server) resolveDigestMismatch(ctx context.Context) error {
 	checked, err := s.Check(ctx)
 	if err != nil || !checked.Compared {
 		return err

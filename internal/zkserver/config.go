@@ -23,29 +23,29 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Config of a Server. The zero value is a good one: what is 0 or empty has the default named with
-// it, which is ZooKeeper's unless said otherwise. The names in parentheses are ZooKeeper's settings.
+// Config configures a Server. The zero value works: a field that is 0 or empty gets the default named in its comment,
+// which is ZooKeeper's unless noted otherwise. The names in parentheses are ZooKeeper's settings.
 type Config struct {
 	// ID names this process among those that share the store. Default: random.
 	ID string
-	// Version of the program, for people and tools. Default: hquorum's.
+	// Version is the program's version, as shown to operators and tools. Default: hquorum's.
 	Version string
-	// DataDir is where the store keeps its data, empty if that is elsewhere. It is only shown, by the
+	// DataDir is the directory of the store's data, or empty if the store is remote. It is only displayed, by the
 	// four-letter words conf and dirs.
 	DataDir string
 	// Log receives what an operator may want to know. The server waits for its writer, so use one that cannot
 	// block, such as zerolog's diode.
 	Log zerolog.Logger
 
-	// TickTime is ZooKeeper's unit of time: 2 s. Clients stay connected while the store is silent for up to 5 ticks.
+	// TickTime is ZooKeeper's unit of time. Default: 2 s. Clients stay connected while the store is silent for up
+	// to 5 ticks.
 	TickTime time.Duration
-	// MinSessionTimeout is the shortest session timeout that clients get: 2 ticks.
+	// MinSessionTimeout is the shortest session timeout that clients get. Default: 2 ticks.
 	MinSessionTimeout time.Duration
-	// MaxSessionTimeout is the longest one: 20 ticks, but at least 3 minutes, where ZooKeeper's usual
-	// 40 s are less than the 90 s that HBase asks for.
+	// MaxSessionTimeout is the longest one. Default: 20 ticks, but at least 3 minutes, because ZooKeeper's usual 40 s
+	// are less than the 90 s that HBase asks for.
 	MaxSessionTimeout time.Duration
-	// MaxClientCnxns bounds the connections from one address: 60; negative
-	// means no bound.
+	// MaxClientCnxns limits the connections from one address. Default: 60. A negative value means no limit.
 	MaxClientCnxns int
 	// MaxCnxns bounds all connections; 0 means no bound.
 	MaxCnxns int
@@ -53,208 +53,196 @@ type Config struct {
 	// region server may send a multi of up to 4 MiB, as far as the store can take it.
 	MaxBuffer int
 	maxMulti  int
-	// Whitelist are the four-letter words that are answered
-	// (4lw.commands.whitelist), "*" for all. Default, a little more than
-	// ZooKeeper's: srvr, ruok, and stat, which HBase's Master shows.
+	// Whitelist lists the four-letter words that are answered (4lw.commands.whitelist), or "*" for all. The default is
+	// a little longer than ZooKeeper's: srvr, ruok, and stat, whose output HBase's Master shows.
 	Whitelist []string
 	// PlainTypes refuses TTL znodes, as ZooKeeper does unless
 	// extendedTypesEnabled is set. Here they are allowed by default.
 	PlainTypes bool
-	// NoReadOnly refuses clients that would put up with reading only while the
-	// store is out of reach, as ZooKeeper does unless readonlymode.enabled is set.
-	// Here they are served what this server has by default.
+	// NoReadOnly refuses read-only clients while the store is unreachable, as ZooKeeper does unless
+	// readonlymode.enabled is set. By default, they may read this server's replica.
 	NoReadOnly bool
-	// EnforceQuota keeps to the quotas below /zookeeper/quota
-	// (zookeeper.enforceQuota); without it they are only counted. All servers of a
-	// store should agree on it: the one that writes keeps to them.
+	// EnforceQuota enforces the quotas below /zookeeper/quota (zookeeper.enforceQuota). Without it, usage is only
+	// counted. All servers of a store should agree on it, because the writer's setting applies.
 	EnforceQuota bool
 	// Throttle bounds what all clients together may ask for at once; the zero value
 	// bounds nothing.
 	Throttle conn.Throttle
-	// SuperDigest lets whoever knows the password of the super user do anything. It is
-	// super:<base64 of the SHA-1 of super:password> (DigestAuthenticationProvider.superDigest).
-	// Empty: there is no such password.
+	// SuperDigest lets a client with the super user's password do anything. It is super:<base64 of the SHA-1 of
+	// super:password> (DigestAuthenticationProvider.superDigest). If it is empty, there is no such password.
 	SuperDigest string
 	// NoDigest turns the scheme digest off (DigestAuthenticationProvider.enabled).
 	NoDigest bool
 
-	// TLS is the server's side of ServeTLS and ServeBoth, which need it; package
-	// certs makes one of files. With it there is the scheme x509: a client that
-	// shows a certificate is known by its subject. It must not resume sessions
-	// (SessionTicketsDisabled) if it is to forget whom it trusted.
+	// TLS is the configuration that ServeTLS and ServeBoth require. Package certs builds one from files. It enables the
+	// scheme x509, which identifies a client by the subject of its certificate. For the removal of a trusted authority
+	// to take effect, it must not resume TLS sessions (SessionTicketsDisabled).
 	TLS *tls.Config
-	// X509Super is the subject whose certificate makes a client the super user
-	// (X509AuthenticationProvider.superUser); empty: none does.
+	// X509Super, if set, is the subject whose certificate makes a client the super user
+	// (X509AuthenticationProvider.superUser).
 	X509Super string
-	// MaxHandshakes bounds the TLS handshakes under way
-	// (netty.server.outstandingHandshake.limit): 1000. ZooKeeper has no bound.
+	// MaxHandshakes limits the TLS handshakes in progress (netty.server.outstandingHandshake.limit). Default: 1000.
+	// ZooKeeper has no limit by default.
 	MaxHandshakes int
-	// DetectTLS is how long a client of ServeBoth may be silent before it is known
-	// what it speaks (ssl.handshakeDetectionTimeoutMillis): 5 s.
+	// DetectTLS is how long a client of ServeBoth may take to send its first byte, which shows whether it uses TLS
+	// (ssl.handshakeDetectionTimeoutMillis). Default: 5 s.
 	DetectTLS time.Duration
 
-	// SASL begins a client's login by SASL: Begin of a sasl.Server, for example. nil: nobody can log
-	// in by SASL.
+	// SASL starts a client's SASL exchange, as the Begin method of a sasl.Server does. If it is nil, no client can log
+	// in with SASL.
 	SASL func() sasl.Exchange
-	// SASLSupers are the names of SASL that make a client the super user
-	// (zookeeper.superUser, superUser.N).
+	// SASLSupers lists the SASL names that make a client the super user (zookeeper.superUser, superUser.N).
 	SASLSupers []string
-	// AllowFailedSASL lets a client stay whose login has failed
-	// (zookeeper.allowSaslFailedClients), unless RequireAuth has sasl.
+	// AllowFailedSASL keeps a client connected after its login has failed (zookeeper.allowSaslFailedClients), unless
+	// RequireAuth contains sasl.
 	AllowFailedSASL bool
-	// RequireAuth are schemes of which clients must have an identity before they may
-	// ask for anything (zookeeper.enforce.auth.schemes,
-	// sessionRequireClientSASLAuth); empty: none must. Those of Dial need not.
+	// RequireAuth lists the schemes with which clients must authenticate before they may make requests
+	// (zookeeper.enforce.auth.schemes, sessionRequireClientSASLAuth). If it is empty, they need not. Clients that
+	// connect through Dial are exempt.
 	RequireAuth []string
 
-	// ContainerCheckInterval is the time between two looks for empty containers
-	// and outdated TTL znodes (znode.container.checkIntervalMs): 1 minute.
+	// ContainerCheckInterval is the time between two checks for empty containers and expired TTL znodes
+	// (znode.container.checkIntervalMs). Default: 1 minute.
 	ContainerCheckInterval time.Duration
-	// ContainerMaxPerMinute bounds how many of them go in a minute
-	// (znode.container.maxPerMinute): 10000.
+	// ContainerMaxPerMinute limits how many of them are deleted in a minute (znode.container.maxPerMinute). Default:
+	// 10000.
 	ContainerMaxPerMinute int
 
-	// Relay, if set, lets one server of several write for all. All of them should have
-	// one, and agree on PlainTypes.
+	// Relay, if set, lets one of several servers commit the writes of all. All of them should have a Relay, and agree
+	// on PlainTypes.
 	Relay *Relay
 
-	// Guard, if set, is asked of every create, setData and delete of a client
-	// before it is taken, each op of a multi included, unless the client is the
-	// super user. An error refuses the write, and is logged: with BADARGUMENTS if
-	// it matches conn.ErrMalformed, with NOAUTH otherwise. The tree stands still
-	// meanwhile: Guard must be short, and not call the Server. It makes up for
-	// mistakes, not for malice: what another client does in the same moment it does
-	// not see. If it panics, the write is allowed.
+	// Guard, if set, is called before each create, setData and delete of a client other than the super user, including
+	// each op of a multi. An error is logged, and refuses the write: with BADARGUMENTS if it matches conn.ErrMalformed,
+	// and with NOAUTH otherwise. Guard runs under the replica's lock, so it must return quickly, and must not call the
+	// Server. It protects against mistakes, but not against malice, because it does not see the concurrent writes of
+	// other clients. If it panics, the write is allowed.
 	Guard func(conn.Guarded) error
-	// Sought, if set, chooses the znodes of which Traffic.Misses tells when a client reads them and
-	// they are not there. It is asked at every such read, so it must be short; it must
-	// not keep the path.
+	// Sought, if set, selects the paths that Traffic.Misses lists when a client reads them and they do not exist. It is
+	// called for every such read, so it must return quickly. It must not keep the path.
 	Sought func(znode.Path) bool
 
-	// Noted, if set, chooses ephemeral znodes. When one of them is gone, the server remembers why, and
-	// tells it as a Departure (TreeSink.Departed). All servers of a store must agree on it. It is asked
-	// of every ephemeral znode that comes or goes, while the tree stands still: it must be
-	// short, and its answer never change.
+	// Noted, if set, selects ephemeral znodes. When one of them is deleted, the server records why, and reports that as
+	// a Departure (TreeSink.Departed). All servers of a store must agree on it. It is called under the replica's lock
+	// for every ephemeral znode that is created or deleted. It must return quickly, and always give the same result for
+	// a path.
 	Noted func(znode.Path) bool
-	// KeepDepartures is for how long departures are remembered: 168 hours, and no more than 10,000.
+	// KeepDepartures is how long departures are kept. Default: 168 hours. At most 10,000 are kept for each cluster.
 	KeepDepartures time.Duration
 
-	// ProcessPort, if set, says where the process behind an ephemeral znode that Noted chose takes
-	// connections, as host:port, empty where that is not known. Its session ends as soon as it is
-	// sure that the process has crashed (Departure.Crashed), instead of after the session's timeout. It
-	// must be short, and not change the data.
+	// ProcessPort, if set, returns the host:port on which the owner of a znode that Noted selects is listening, or ""
+	// if that is unknown. The owner's session then ends as soon as it is certain that its process has crashed
+	// (Departure.Crashed), instead of after the session's timeout. ProcessPort must return quickly, and must not modify
+	// data.
 	ProcessPort func(path znode.Path, data []byte) string
-	// NoCrashDetection has this server connect to no such port. ProcessPort then only says which sessions are those
-	// of servers: these may be resumed beyond the limits on connections, and be ended by Expire.
+	// NoCrashDetection keeps this server from connecting to those ports. ProcessPort then only identifies the sessions
+	// of HBase's servers, which may be resumed beyond the connection limits, and which Expire can end.
 	NoCrashDetection bool
-	// ProcessCluster returns the znode of the cluster that such a znode belongs to. After a wrong verdict no process of
-	// that cluster is judged until ResumeCrashDetection. It must be short. Default: the znode's parent.
+	// ProcessCluster returns the root znode of the cluster to which such a znode belongs. After a wrong verdict, crash
+	// detection pauses for that cluster until ResumeCrashDetection. It must return quickly. Default: the znode's
+	// parent.
 	ProcessCluster func(znode.Path) znode.Path
-	// ProcessNetworks are where this server may connect to such a port although the process's own connection comes
-	// from another address, as on a machine with several networks. Default: nowhere.
+	// ProcessNetworks lists the networks in which this server may connect to such a port although the process's own
+	// connection comes from another address, as on a machine with several networks. Default: none.
 	ProcessNetworks []netip.Prefix
-	// UnreachableTimeout, if set, returns for how long the machine of such a znode's owner may answer no server of the
-	// store before its session ends. 0 leaves the session to its own timeout. It must be quick, and needs Linux.
+	// UnreachableTimeout, if set, returns how long the machine of such a znode's owner may be unreachable from all
+	// servers of the store before its session ends. With 0, only the session's own timeout applies. It must return
+	// quickly, and needs Linux.
 	UnreachableTimeout func(znode.Path) time.Duration
-	// LastReport, if set, asks a master when the process behind such a znode has last reported to it, by any clock. A
-	// process that goes on reporting is not taken for crashed. find returns where the process behind another znode
-	// takes connections: as ProcessPort has named it, and with the IP address that has answered. Both may be empty.
+	// LastReport, if set, asks a master when the owner of such a znode last reported to it. The time may come from any
+	// clock. A process that keeps reporting is not considered crashed. find returns where the owner of another znode is
+	// listening, both as ProcessPort named it and with the IP address that has answered. Both may be empty.
 	LastReport func(ctx context.Context, of znode.Path, find func(znode.Path) (name, address string)) (time.Time, error)
 	// Reports replaces LastReport where processes may report less often than every 3 s: it also returns their interval.
 	Reports func(context.Context, znode.Path, func(znode.Path) (name, address string)) (time.Time, time.Duration, error)
-	dial    func(ctx context.Context, address string) (net.Conn, error) // of tests, see crash.Options
+	dial    func(ctx context.Context, address string) (net.Conn, error) // for tests; see crash.Options
 
-	// Audit, if set, is told who has changed what (audit.enable): all that clients of
-	// this server ask for, and what goes with the sessions that it keeps. The caller
-	// opens and closes it.
+	// Audit, if set, records who has changed what (audit.enable): the writes of this server's clients, and the znodes
+	// that are deleted with the sessions that it owns. The caller opens and closes it.
 	Audit *audit.Log
 
-	// Trouble, if set, returns what is wrong where the data is kept, such as that it takes no writes,
-	// and nil if nothing is. Readiness and metrics tell it (Server.Admin).
+	// Trouble, if set, returns what is wrong with the store, for example that it refuses writes, or nil. Readiness and
+	// metrics report it (Server.Admin).
 	Trouble func() error
-	// Warnings, if set, returns what an operator has to know of a store that still works, such as a
-	// slow disk. Readiness shows them, and stays positive.
+	// Warnings, if set, returns what an operator should know about a store that still works, such as a slow disk.
+	// Readiness shows them, but does not fail.
 	Warnings func() []error
 	// Flush, if set, returns the longest recent flush of the store's disks. The server waits longer for slow ones: see
 	// timeouts.Limits.Slack. It must return quickly.
 	Flush func() time.Duration
-	// Verify, if set, reads every copy of the store that this server may be answered from, such as the
-	// members of an etcd, and takes damaged ones out of use. If no intact one is left, its error
-	// matches ErrDamaged and says what to do. Without it, the server verifies what the store returns.
+	// Verify, if set, reads every copy of the store that may answer this server, such as the members of an etcd, and
+	// takes damaged ones out of use. If no intact one is left, its error matches ErrDamaged and says what to do.
+	// Without it, the server verifies what the store returns.
 	Verify func(ctx context.Context) error
-	// AwaitListener says that clients come only through Serve. Until there is a listener, no session ages.
+	// AwaitListener means that clients connect only through Serve. Sessions then do not age until there is a listener.
 	AwaitListener bool
-	// PortProblem, if set, returns why no listener could be opened, or nil. Readiness and metrics then say
-	// that no client is served.
+	// PortProblem, if set, returns why no listener could be opened, or nil. Readiness and metrics then report that no
+	// client is served.
 	PortProblem func() error
-	// FormerRunning, if set, returns the names of those servers that run again of a ZooKeeper whose place this
-	// one has taken. servers are as in its zoo.cfg, empty where there was none. It is asked every few seconds.
+	// FormerRunning, if set, returns the names of the servers that are running again in the ZooKeeper that this quorum
+	// has replaced. servers lists that ZooKeeper's servers as in its zoo.cfg, and is empty if there was none. It is
+	// called every few seconds.
 	FormerRunning func(ctx context.Context, servers string) []string
-	// Tracer, if set, is told of batches of writes, of sessions that begin, move and
-	// end, and of requests that take a second. It must be safe for concurrent use and
-	// not wait.
+	// Tracer, if set, receives spans for batches of writes, for sessions that open, move and end, and for requests that
+	// take a second or more. It must be safe for concurrent use, and must not block.
 	Tracer tracing.Tracer
 
-	// History says where to keep what was changed, so that any moment of the past can be shown.
+	// History configures the record of changes from which any past state of the tree can be shown.
 	History History
 
 	// Pages says when the tree is written into pages, so that a start need not read a long log.
 	Pages Pages
 
-	// Journal, if set, has writes answered as soon as they are there, a moment before the store has them
-	// (backend.Backend.Journal). Nobody else may write to the store. What others read there, such as who is a
-	// cluster's master, waits for it all the same.
+	// Journal, if set, lets writes be answered as soon as they are in the journal, shortly before the store has them
+	// (backend.Backend.Journal). No other server may write to the store. A write that others read from the store, such
+	// as the registration of a cluster's master, still waits for the store.
 	Journal store.Journal
 
-	// RequireData has New fail with ErrNoData where the store has no tree, instead of
-	// making an empty one.
+	// RequireData makes New fail with ErrNoData if the store has no tree, instead of creating an empty one.
 	RequireData bool
-	// ZxidFloor is the highest zxid that the caller knows to have been handed
-	// out: zxids will be higher.
+	// ZxidFloor is the highest zxid that the caller knows to have been used. New zxids will be higher.
 	ZxidFloor znode.Zxid
-	// Restored says that the store holds a backup, or took the place of another quorum, and
-	// that this machine's clock may have been wrong: zxids tell the time, and are raised by a day.
+	// Restored means that the store was restored from a backup, or has replaced another quorum. Zxids are derived from
+	// the clock, which may have been wrong, so they jump ahead by a day.
 	Restored bool
-	// Starting, if set, is told in words what New waits for or does, where that takes long. It
-	// must be quick.
+	// Starting, if set, is called with a description of each slow step of New. It must return quickly.
 	Starting func(what string)
 }
 
-// History says how changes are kept, in files of ZooKeeper's form.
+// History configures the history of changes, which is kept in ZooKeeper's file formats.
 type History struct {
-	// Dir is the directory of the files. Empty: nothing is kept.
+	// Dir is the directory of the files. If it is empty, no history is kept.
 	Dir string
-	// Age is how old they may become before they are deleted: 168 hours.
+	// Age is the age at which files are deleted. Default: 168 hours.
 	Age time.Duration
-	// Size is how many bytes they may have together before the oldest are deleted: 1 GB.
+	// Size is the total size in bytes above which the oldest files are deleted. Default: 1 GB.
 	Size int64
-	// Leaders, if set, returns how often the store's leader has changed since the start. It is kept
-	// with the changes.
+	// Leaders, if set, returns how often the store's leader has changed since the start. The history records that
+	// number.
 	Leaders func() int64
 }
 
-// Pages says when the tree is written into pages, and how large these are. What is 0 has its
-// default.
+// Pages configures when the tree is written into pages, and how large they are. A field that is 0 gets its default.
 type Pages struct {
 	// Log is how many bytes of changes are stored before pages are written: 8 MiB, or half of the
 	// tree if that is more.
 	Log int64
-	// Page is how many bytes of znodes a page takes: 64 KiB. A larger znode has a page for itself.
+	// Page is the size of a page in bytes. Default: 64 KiB. A larger znode gets a page of its own.
 	Page int
 }
 
-// withDefaults returns c completed, or what is wrong with it.
+// withDefaults returns c with its defaults filled in, and an error if it is invalid.
 func (c Config) withDefaults() (Config, error) {
 	if c.ID == "" {
 		var id [8]byte
 		_, _ = rand.Read(id[:]) // never fails
 		c.ID = hex.EncodeToString(id[:])
 	}
-	def(&c.Version, version.Number)
+	setDefault(&c.Version, version.Number)
 	const least, most = 10 * time.Millisecond, 24 * time.Hour
-	def(&c.TickTime, timeouts.Tick)
-	def(&c.MinSessionTimeout, 2*c.TickTime)
-	def(&c.MaxSessionTimeout, max(3*time.Minute, c.MinSessionTimeout, min(20*c.TickTime, most)))
+	setDefault(&c.TickTime, timeouts.Tick)
+	setDefault(&c.MinSessionTimeout, 2*c.TickTime)
+	setDefault(&c.MaxSessionTimeout, max(3*time.Minute, c.MinSessionTimeout, min(20*c.TickTime, most)))
 	if c.MaxBuffer == 0 {
 		c.MaxBuffer, c.maxMulti = 0xfffff, 4<<20
 	}
@@ -265,12 +253,12 @@ func (c Config) withDefaults() (Config, error) {
 			return at, 0, err
 		}
 	}
-	def(&c.ContainerCheckInterval, time.Minute)
-	def(&c.ContainerMaxPerMinute, 10000)
-	def(&c.MaxClientCnxns, 60)
-	def(&c.KeepDepartures, record.KeepDepartures)
-	def(&c.History.Age, 168*time.Hour)
-	def(&c.History.Size, 1e9)
+	setDefault(&c.ContainerCheckInterval, time.Minute)
+	setDefault(&c.ContainerMaxPerMinute, 10000)
+	setDefault(&c.MaxClientCnxns, 60)
+	setDefault(&c.KeepDepartures, record.KeepDepartures)
+	setDefault(&c.History.Age, 168*time.Hour)
+	setDefault(&c.History.Size, 1e9)
 	if c.Trouble == nil {
 		c.Trouble = func() error { return nil }
 	}
@@ -322,8 +310,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// def sets v to its default if it is not set.
-func def[T comparable](v *T, value T) {
+// setDefault sets v to its default if it is not set.
+func setDefault[T comparable](v *T, value T) {
 	var zero T
 	if *v == zero {
 		*v = value

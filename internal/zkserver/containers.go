@@ -15,7 +15,7 @@ import (
 func (s *Server) deleteContainers() {
 	gap := time.Minute / time.Duration(s.cfg.ContainerMaxPerMinute)
 	s.every(s.cfg.ContainerCheckInterval, func() {
-		for _, p := range s.outdated() {
+		for _, p := range s.expiredContainers() {
 			began := time.Now()
 			err := s.committer.Do(s.ctx, internalRequest(tree.DeleteContainer{Path: p})).Failure()
 			s.log.Debug().Err(err).Str("path", string(p)).Msg("container or TTL znode reaped")
@@ -26,8 +26,8 @@ func (s *Server) deleteContainers() {
 	})
 }
 
-// outdated returns the containers and TTL znodes that are due for deletion.
-func (s *Server) outdated() []znode.Path {
+// expiredContainers returns the containers and TTL znodes that are due for deletion.
+func (s *Server) expiredContainers() []znode.Path {
 	var paths []znode.Path
 	now := time.Now().UnixMilli()
 	s.replica.View(func(v *replica.View) {

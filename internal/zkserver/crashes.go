@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file connects crash detection (package crash) to the server, and holds the operator's commands for it.
+
 func (s *Server) newCrashDetector() *crash.Detector {
 	return crash.New(crash.Options{
 		Part:       s.observers.crashes,
@@ -32,10 +34,10 @@ func (s *Server) newCrashDetector() *crash.Detector {
 	})
 }
 
-// onMistake has the departures reported again that a mistake has corrected.
+// onMistake reports departures again after crash detection has found out that one of its verdicts was wrong.
 func (s *Server) onMistake() {
 	s.followers.retell()
-	s.renewFeed(func(e record.Ephemeral) bool {
+	s.republishDepartures(func(e record.Ephemeral) bool {
 		_, made := s.crashes.Mistake(e.Session)
 		return made
 	})

@@ -17,8 +17,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// plant is a trio with an unreachable timeout of 10 s and eight machines, whose paths to each member can be cut.
-type plant struct {
+// datacenter is a trio with an unreachable timeout of 10 s and eight machines, whose paths to each member can be cut.
+type datacenter struct {
 	*trio
 	rs      []*process // at member a
 	cuts    sync.Map   // when each route was cut
@@ -31,7 +31,7 @@ type route struct{ member, address string }
 // probed is a connection whose keep-alive probes are answered until its route is cut.
 type probed struct {
 	net.Conn
-	plant *plant
+	plant *datacenter
 	route route
 }
 
@@ -51,8 +51,8 @@ func (c probed) SinceLastPacket() time.Duration {
 	return 0
 }
 
-func openPlant(t *testing.T, timeout time.Duration, more ...func(*Config)) *plant {
-	q := &plant{trio: &trio{t: t, store: memstore.NewServer(memstore.Options{}), ports: &ports{}}}
+func openDatacenter(t *testing.T, timeout time.Duration, more ...func(*Config)) *datacenter {
+	q := &datacenter{trio: &trio{t: t, store: memstore.NewServer(memstore.Options{}), ports: &ports{}}}
 	change := func(c *Config) {
 		q.configure(timeout)(c)
 		for _, f := range more {
@@ -70,7 +70,7 @@ func openPlant(t *testing.T, timeout time.Duration, more ...func(*Config)) *plan
 	return q
 }
 
-func (q *plant) configure(timeout time.Duration) func(*Config) {
+func (q *datacenter) configure(timeout time.Duration) func(*Config) {
 	return func(c *Config) {
 		c.UnreachableTimeout = func(znode.Path) time.Duration { return timeout }
 		c.dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -94,7 +94,7 @@ func (q *plant) configure(timeout time.Duration) func(*Config) {
 }
 
 // cut cuts processes off from members, each of which is a letter.
-func (q *plant) cut(members string, all ...*process) {
+func (q *datacenter) cut(members string, all ...*process) {
 	for _, member := range members {
 		for _, p := range all {
 			q.cuts.LoadOrStore(route{string(member), p.address}, time.Now())
@@ -102,7 +102,7 @@ func (q *plant) cut(members string, all ...*process) {
 	}
 }
 
-func (q *plant) heal(all ...*process) {
+func (q *datacenter) heal(all ...*process) {
 	for _, member := range "abcd" {
 		for _, p := range all {
 			q.cuts.Delete(route{string(member), p.address})
@@ -111,7 +111,7 @@ func (q *plant) heal(all ...*process) {
 }
 
 // wantShown checks what the members b and c say about p.
-func (q *plant) wantShown(p *process, paused, lost bool, spared string) {
+func (q *datacenter) wantShown(p *process, paused, lost bool, spared string) {
 	q.t.Helper()
 	for _, s := range []*Server{q.b, q.c} {
 		var got Session
@@ -128,7 +128,7 @@ func (q *plant) wantShown(p *process, paused, lost bool, spared string) {
 }
 
 // wantLeft checks the departure of p.
-func (q *plant) wantLeft(p *process, paused, lost bool, by string) {
+func (q *datacenter) wantLeft(p *process, paused, lost bool, by string) {
 	q.t.Helper()
 	var got Departure
 	for _, d := range known(q.b) {
@@ -141,10 +141,10 @@ func (q *plant) wantLeft(p *process, paused, lost bool, by string) {
 	}
 }
 
-// Without a timeout, a pause and a lost machine are told apart, and both keep their sessions.
+// Without a timeout, a pause and a lost machine are distinguished, and both keep their sessions.
 func TestPauseOrLostMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := openPlant(t, 0)
+		q := openDatacenter(t, 0)
 		off, paused, wakes := q.rs[0], q.rs[1], q.rs[2]
 		q.cut("abc", off)
 		lockedOut := q.rs[3]
@@ -172,26 +172,26 @@ func TestPauseOrLostMachine(t *testing.T) {
 func TestUnreachableTimeout(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	const s = time.Second
-	endsAfter := func(q *plant, p *process, least, most time.Duration) {
+	endsAfter := func(q *datacenter, p *process, least, most time.Duration) {
 		q.t.Helper()
 		q.wantListed(p, least, true)
 		q.wantListed(p, most-least, false)
 		q.wantLeft(p, false, true, "--unreachable-timeout")
 	}
-	for name, story := range map[string]func(q *plant, p *process){
-		"a rack vanishes": func(q *plant, p *process) {
+	for name, scenario := range map[string]func(q *datacenter, p *process){
+		"a rack vanishes": func(q *datacenter, p *process) {
 			q.cut("abc", q.rs[:3]...)
 			endsAfter(q, p, 10*s, 12*s)
 			if left := known(q.b); len(left) != 3 {
 				q.t.Errorf("got the departures %+v; want three", left)
 			}
 		},
-		"the keeper vanishes too": func(q *plant, p *process) {
+		"the keeper vanishes too": func(q *datacenter, p *process) {
 			q.cut("abc", p)
 			_ = q.a.Close()
 			endsAfter(q, p, 10*s, 12*s)
 		},
-		"partitions heal just in time": func(q *plant, p *process) {
+		"partitions heal just in time": func(q *datacenter, p *process) {
 			for range 2 {
 				q.cut("abc", p)
 				time.Sleep(10 * s)
@@ -200,44 +200,44 @@ func TestUnreachableTimeout(t *testing.T) {
 			}
 			q.wantShown(p, false, false, "")
 		},
-		"a paused process ignores connections": func(q *plant, p *process) {
+		"a paused process ignores connections": func(q *datacenter, p *process) {
 			q.ports.set(p.address, silent)
 			q.wantListed(p, 88*s, true)
 		},
-		"its keeper hears it": func(q *plant, p *process) {
+		"its keeper hears it": func(q *datacenter, p *process) {
 			q.cut("abc", p)
 			for range 6 {
 				q.wantListed(p, 8*s, true)
 				exists(p.client, p.znode())
 			}
 		},
-		"another port of its machine answers": func(q *plant, p *process) {
+		"another port of its machine answers": func(q *datacenter, p *process) {
 			q.startNamed(2, "10.0.0.2:16000", "10.0.0.2:16000")
 			q.cut("abc", p)
 			q.wantListed(p, 60*s, true)
 		},
-		"one member reaches it, and then stops": func(q *plant, p *process) {
+		"one member reaches it, and then stops": func(q *datacenter, p *process) {
 			q.cut("ab", p)
 			time.Sleep(50 * s)
 			q.wantShown(p, false, false, "")
 			_ = q.c.Close()
 			endsAfter(q, p, 9*s, 14*s)
 		},
-		"one member reaches nobody": func(q *plant, p *process) {
+		"one member reaches nobody": func(q *datacenter, p *process) {
 			q.cut("a", q.rs...)
 			time.Sleep(40 * s)
 			q.wantShown(p, false, false, "")
 			q.cut("bc", p)
 			endsAfter(q, p, 10*s, 16*s)
 		},
-		"half fall silent, and one is slow to return": func(q *plant, p *process) {
+		"half fall silent, and one is slow to return": func(q *datacenter, p *process) {
 			q.cut("abc", q.rs[:4]...)
 			time.Sleep(30 * s)
 			q.heal(q.rs[1:]...)
 			time.Sleep(50 * s)
 			q.wantShown(p, false, true, "half or more")
 		},
-		"the master hears it, hangs, and hears it no more": func(q *plant, p *process) {
+		"the master hears it, hangs, and hears it no more": func(q *datacenter, p *process) {
 			q.reports.Store(true)
 			q.cut("abc", p)
 			time.Sleep(20 * s)
@@ -248,7 +248,7 @@ func TestUnreachableTimeout(t *testing.T) {
 			q.hung.Store(false)
 			endsAfter(q, p, 10*s, 22*s)
 		},
-		"the quorum serves nobody for a while": func(q *plant, p *process) {
+		"the quorum serves nobody for a while": func(q *datacenter, p *process) {
 			q.cut("abc", p)
 			time.Sleep(3 * s)
 			q.store.SetDown(true)
@@ -256,27 +256,27 @@ func TestUnreachableTimeout(t *testing.T) {
 			q.store.SetDown(false)
 			endsAfter(q, p, 7*s, 16*s)
 		},
-		"a member has no timeout": func(q *plant, p *process) {
+		"a member has no timeout": func(q *datacenter, p *process) {
 			q.open("d", q.configure(0))
 			time.Sleep(2 * s)
 			q.cut("abcd", p)
 			q.wantListed(p, 60*s, true)
 		},
-		"a member posts no notes": func(q *plant, p *process) {
-			q.openMeddled(func(string) bool { return false })
+		"a member posts no notes": func(q *datacenter, p *process) {
+			q.openWithNoteFilter(func(string) bool { return false })
 			q.cut("abc", p)
 			q.wantListed(p, 60*s, true)
 		},
-		"a member's answers are lost": func(q *plant, p *process) {
-			q.openMeddled(func(topic string) bool { return topic != "answer" })
+		"a member's answers are lost": func(q *datacenter, p *process) {
+			q.openWithNoteFilter(func(topic string) bool { return topic != "answer" })
 			q.cut("abc", p)
 			q.wantListed(p, 60*s, true)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				q := openPlant(t, 10*s)
-				story(q, q.rs[0])
+				q := openDatacenter(t, 10*s)
+				scenario(q, q.rs[0])
 			})
 		})
 	}

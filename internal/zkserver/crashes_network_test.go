@@ -38,7 +38,7 @@ func (q *trio) wantUnseen(p *process, want string) {
 	}
 }
 
-// A server that advertises a Service's address is judged by the port at its own address.
+// A server that advertises a Service's address is checked at the port at its own address.
 func TestServiceAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
@@ -54,7 +54,7 @@ func TestServiceAddress(t *testing.T) {
 	})
 }
 
-// A server that does not listen on the address of its connection is judged if its network is allowed, and is
+// A server that does not listen on the address of its connection is checked if its network is allowed, and is
 // reported otherwise.
 func TestSecondNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestSecondNetwork(t *testing.T) {
 	})
 }
 
-// A server behind a NAT is not judged by another server's port on the gateway.
+// A server behind a NAT is not checked at another server's port on the gateway.
 func TestSharedAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
@@ -148,7 +148,7 @@ func TestSidecarRestarts(t *testing.T) {
 	}
 }
 
-// The sidecar is away when the members first look, and one of them restarts while it is away again.
+// The sidecar is away when the members first probe, and one of them restarts while it is away again.
 func TestSidecarIsAwayAtFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
@@ -172,7 +172,7 @@ func TestSidecarComesAndGoes(t *testing.T) {
 		p := startProcess(t, q.a, q.ports, 2, accepts, time.Hour)
 		q.wantUnseen(p, "")
 		q.ports.set(unused, accepts)
-		time.Sleep(time.Minute) // until then the lines are direct, and would outlast the sidecar
+		time.Sleep(time.Minute) // until then the idle connections are direct, and would outlast the sidecar
 		q.restartSidecar(p, q.a)
 		time.Sleep(10 * time.Second)
 		q.wantUnseen(p, byProxy)
@@ -189,8 +189,9 @@ type fromOtherPort struct{ net.Conn }
 
 func (fromOtherPort) RemoteAddr() net.Addr { return &net.TCPAddr{IP: machine(2), Port: 4712} }
 
-// A program that closes idle connections has no line. A late sidecar matters when its session first passes through it.
-func TestLateSidecarWithoutLine(t *testing.T) {
+// Members keep no idle connection to a program that closes those. A late sidecar matters when its session first passes
+// through it.
+func TestLateSidecarWithoutAnIdleConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		p := startProcess(t, q.a, q.ports, 2, hangsUp, time.Hour)
@@ -224,7 +225,7 @@ func TestOneMemberSeesTheProxy(t *testing.T) {
 // not be called paused when it falls silent, nor crashed when that sidecar restarts.
 func TestProxyInFrontOfTheMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := openPlant(t, 0)
+		q := openDatacenter(t, 0)
 		q.ports.set(unused, accepts)
 		time.Sleep(time.Minute)
 		p := q.rs[0]
@@ -244,7 +245,7 @@ func TestRefusalAtTheUnusedPort(t *testing.T) {
 			p.client.Open(time.Hour)
 			mustCreate(p.client, p.znode(), znode.ModeEphemeral)
 			time.Sleep(min(age, time.Minute))
-			q.ports.set(unused, silent) // a look that still hangs does not undo the last refusal
+			q.ports.set(unused, silent) // a probe that still hangs does not undo the last refusal
 			time.Sleep(age - min(age, time.Minute))
 			q.wantUnseen(p, "")
 			p.kill()

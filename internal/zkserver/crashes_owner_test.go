@@ -12,13 +12,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// meddling is a store that lets a test delay or drop the notes that a server writes.
-type meddling struct {
+// noteFilter is a store that lets a test delay or drop the notes that a server writes.
+type noteFilter struct {
 	store.Store
 	keep func(topic string) bool
 }
 
-func (m meddling) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
+func (m noteFilter) Commit(ctx context.Context, txn store.Txn) (store.Revision, error) {
 	for _, op := range txn.Ops {
 		if note, is := strings.CutPrefix(string(op.Key), "m/note/"); is && !m.keep(strings.Split(note, "/")[0]) {
 			return 0, store.ErrUnavailable
@@ -27,9 +27,9 @@ func (m meddling) Commit(ctx context.Context, txn store.Txn) (store.Revision, er
 	return m.Store.Commit(ctx, txn)
 }
 
-// openMeddled opens a fourth member, whose notes pass through keep.
-func (q *trio) openMeddled(keep func(topic string) bool) *Server {
-	s := open(q.t, crashConfig("d", q.ports), meddling{q.store.Open("/x/", nil), keep})
+// openWithNoteFilter opens a fourth member, whose notes pass through keep.
+func (q *trio) openWithNoteFilter(keep func(topic string) bool) *Server {
+	s := open(q.t, crashConfig("d", q.ports), noteFilter{q.store.Open("/x/", nil), keep})
 	q.t.Cleanup(func() { _ = s.Close() })
 	return s
 }
@@ -45,7 +45,7 @@ func (q *trio) wantCrashed(died time.Time) {
 
 // If a member dies together with a process, the others do not wait for its lease. The crash gets the time of
 // the kill.
-func TestCrashWithKeeper(t *testing.T) {
+func TestCrashTogetherWithTheOwningMember(t *testing.T) {
 	for name, then := range map[string]func(q *trio){
 		"the member stays down":           func(*trio) {},
 		"the member is restarted at once": func(q *trio) { q.open("a", nil) },
@@ -71,10 +71,10 @@ func TestCrashWithKeeper(t *testing.T) {
 
 // A member that never answers counts as dead only when its lease has expired. The crash still gets the time of
 // the kill.
-func TestCrashWithSilentKeeper(t *testing.T) {
+func TestCrashWithASilentOwningMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
-		silent := q.openMeddled(func(string) bool { return false })
+		silent := q.openWithNoteFilter(func(string) bool { return false })
 		p, died := q.start(silent, 2), time.Now()
 		_ = silent.Close()
 		p.kill()
@@ -86,7 +86,7 @@ func TestCrashWithSilentKeeper(t *testing.T) {
 
 // A proxy in front of a process's port stops, which breaks all connections to the port. The process keeps its
 // session at its member, however badly that member answers.
-func TestKeeperProtectsItsClient(t *testing.T) {
+func TestOwningMemberProtectsItsClient(t *testing.T) {
 	var answers atomic.Int32
 	for name, keep := range map[string]func(topic string) bool{
 		"it answers":       func(string) bool { return true },
@@ -99,7 +99,7 @@ func TestKeeperProtectsItsClient(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				q := openTrio(t, nil)
-				p := q.start(q.openMeddled(keep), 2)
+				p := q.start(q.openWithNoteFilter(keep), 2)
 				q.ports.close(p.address)
 				q.wantListed(p, time.Minute, true)
 			})
@@ -108,7 +108,7 @@ func TestKeeperProtectsItsClient(t *testing.T) {
 }
 
 // A process survives the death of its member, although its port refuses connections.
-func TestSurvivorOfItsKeeper(t *testing.T) {
+func TestProcessSurvivesItsOwningMember(t *testing.T) {
 	for name, happen := range map[string]func(q *trio, p *process){
 		"a firewall rejects": func(q *trio, p *process) { q.ports.set(p.address, refuses) },
 		"a proxy stops, and it moves to another member": func(q *trio, p *process) {
@@ -130,7 +130,7 @@ func TestSurvivorOfItsKeeper(t *testing.T) {
 }
 
 // A process that its master still hears from keeps its session, although its member is dead.
-func TestMasterObjectsForDeadKeeper(t *testing.T) {
+func TestMasterObjectsForADeadOwningMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, func(c *Config) {
 			c.LastReport = func(context.Context, znode.Path, func(znode.Path) (string, string)) (time.Time, error) {
@@ -146,7 +146,7 @@ func TestMasterObjectsForDeadKeeper(t *testing.T) {
 
 // A machine with a process and its member loses power. The time at which the process was last heard from is
 // not later than that.
-func TestSilenceWithKeeperIsDated(t *testing.T) {
+func TestSilenceTogetherWithTheOwningMemberIsDated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		p, died := q.start(q.a, 2), time.Now()

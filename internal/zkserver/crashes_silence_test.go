@@ -49,7 +49,7 @@ func TestKilledWithItsPodWhileItStops(t *testing.T) {
 	})
 }
 
-// A process closes its lines and stops answering, but does not end its session's connection at that moment.
+// A process closes its idle connections and stops answering, but does not end its session's connection at that moment.
 func TestSilentPortAloneIsNoCrash(t *testing.T) {
 	for name, then := range map[string]func(q *trio, p *process){
 		"it stays connected":     func(*trio, *process) {},
@@ -75,8 +75,8 @@ func TestSilentPortAloneIsNoCrash(t *testing.T) {
 	}
 }
 
-// A process that is cut off gives up its connection, and closes its lines only when they have been idle for too long.
-func TestLinesThatEndLaterAreNoCrash(t *testing.T) {
+// A process that is cut off gives up its connection, and closes the others only when they have been idle for too long.
+func TestIdleConnectionsThatEndLaterAreNoCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		p := q.start(q.a, 2)
@@ -100,7 +100,7 @@ func (c resetting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func TestResetLinesAndSilenceAreNoCrash(t *testing.T) {
+func TestResetIdleConnectionsAndSilenceAreNoCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, func(c *Config) {
 			dial := c.dial
@@ -152,9 +152,10 @@ func TestMasterObjectsForSilentPort(t *testing.T) {
 	})
 }
 
-// openImpatientPlant opens a plant whose processes close idle connections after limit, and waits until that is known.
-func openImpatientPlant(t *testing.T, limit *atomic.Int64) *plant {
-	q := openPlant(t, 10*time.Second, func(c *Config) {
+// openDatacenterWithIdleLimit opens a datacenter whose processes close idle connections after limit, and waits until
+// that is known.
+func openDatacenterWithIdleLimit(t *testing.T, limit *atomic.Int64) *datacenter {
+	q := openDatacenter(t, 10*time.Second, func(c *Config) {
 		dial := c.dial
 		c.dial = func(ctx context.Context, address string) (net.Conn, error) {
 			conn, err := dial(ctx, address)
@@ -179,23 +180,23 @@ func openImpatientPlant(t *testing.T, limit *atomic.Int64) *plant {
 func TestProcessThatClosesIdleConnections(t *testing.T) {
 	var limit atomic.Int64
 	limit.Store(int64(10 * time.Second))
-	for name, story := range map[string]func(q *plant, p *process){
-		"its machine vanishes": func(q *plant, p *process) {
+	for name, story := range map[string]func(q *datacenter, p *process){
+		"its machine vanishes": func(q *datacenter, p *process) {
 			q.cut("abc", p)
 			q.wantListed(p, 10*time.Second, true)
 			q.wantListed(p, 2*time.Second, false)
 		},
-		"it is killed with its member": func(q *plant, p *process) {
+		"it is killed with its member": func(q *datacenter, p *process) {
 			q.start(q.b, 20)
 			_ = q.a.Close()
 			p.kill()
 			q.wantListed(p, 5*time.Second, false)
 		},
-		"it is killed with its pod": func(q *plant, p *process) {
+		"it is killed with its pod": func(q *datacenter, p *process) {
 			p.killPod(0)
 			q.wantListed(p, 5*time.Second, false)
 		},
-		"new connections are dropped, and it keeps disconnecting": func(q *plant, p *process) {
+		"new connections are dropped, and it keeps disconnecting": func(q *datacenter, p *process) {
 			q.ports.set(p.address, silent)
 			for range 12 {
 				p.client.Close()
@@ -203,7 +204,7 @@ func TestProcessThatClosesIdleConnections(t *testing.T) {
 				p.resume(q.a)
 			}
 		},
-		"it disconnects while a firewall rejects all members": func(q *plant, p *process) {
+		"it disconnects while a firewall rejects all members": func(q *datacenter, p *process) {
 			q.ports.set(p.address, refuses)
 			p.client.Close()
 			q.wantListed(p, time.Minute, true)
@@ -212,7 +213,7 @@ func TestProcessThatClosesIdleConnections(t *testing.T) {
 		for _, phase := range []time.Duration{1, 4, 7} {
 			t.Run(name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					q := openImpatientPlant(t, &limit)
+					q := openDatacenterWithIdleLimit(t, &limit)
 					time.Sleep(phase * 1111 * time.Millisecond)
 					story(q, q.rs[0])
 				})
@@ -221,11 +222,11 @@ func TestProcessThatClosesIdleConnections(t *testing.T) {
 	}
 }
 
-func TestProcessWithoutAPulseIsNamed(t *testing.T) {
+func TestProcessWithoutAKeepaliveConnectionIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var limit atomic.Int64
 		limit.Store(int64(time.Second))
-		q := openImpatientPlant(t, &limit)
+		q := openDatacenterWithIdleLimit(t, &limit)
 		named := func(s Session) bool { return strings.Contains(s.Unseen, "--unreachable-timeout") }
 		for _, want := range []bool{true, false} {
 			if got := slices.ContainsFunc(q.b.Sessions(), named); got != want {
@@ -242,7 +243,7 @@ func TestMasterHearsRareReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stopped atomic.Bool
 		type finder = func(znode.Path) (name, address string)
-		q := openPlant(t, 10*time.Second, func(c *Config) {
+		q := openDatacenter(t, 10*time.Second, func(c *Config) {
 			c.Reports = func(context.Context, znode.Path, finder) (time.Time, time.Duration, error) {
 				if stopped.Load() {
 					return time.Unix(1, 0), interval, nil

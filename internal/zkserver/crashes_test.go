@@ -169,7 +169,7 @@ func crashConfig(id string, all *ports) Config {
 }
 
 // The session of a process that has died ends at once. Any other session ends after its timeout.
-func TestCrashes(t *testing.T) {
+func TestCrashesEndSessionsAtOnceAndOthersTimeOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		port   portAnswer
 		happen func(s *Server, p, other *process)
@@ -323,7 +323,7 @@ func TestCrashAfterRestart(t *testing.T) {
 }
 
 // A server whose port cannot be reached is reported as unreachable. One that does not listen is not.
-func TestUnreachable(t *testing.T) {
+func TestUnreachablePortIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := &ports{}
 		s := open(t, crashConfig("a", all), memstore.NewServer(memstore.Options{}).Open("/x/", nil))

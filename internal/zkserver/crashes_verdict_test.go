@@ -116,7 +116,7 @@ func TestOtherMembersAreAsked(t *testing.T) {
 }
 
 // A firewall rejects all members, but resets the existing connections of only one.
-func TestOtherMembersLine(t *testing.T) {
+func TestIdleConnectionOfAnotherMemberPreventsAVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, fromC := openSplitTrio(t)
 		p := q.start(q.a, 2)
@@ -160,7 +160,7 @@ func TestMasterIsAsked(t *testing.T) {
 
 // If a process comes back at any member, its departure is corrected. Crash detection pauses for its cluster
 // on all members, even across a restart, until an operator resumes it.
-func TestMistake(t *testing.T) {
+func TestMistakeCorrectsTheDepartureAndPausesDetection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		byMachine := func(c *Config) { // the fourth machine belongs to another cluster
 			c.ProcessCluster = func(p znode.Path) znode.Path {
@@ -172,18 +172,18 @@ func TestMistake(t *testing.T) {
 		}
 		q := openTrio(t, byMachine)
 		wronged, same, other := q.start(q.a, 2), q.start(q.b, 3), q.start(q.b, 4)
-		told := follow(t, q.a, hbase)
+		sink := follow(t, q.a, hbase)
 		wronged.kill()
 		q.wantListed(wronged, time.Second, false)
 		if wronged.comeBack(q.c, make([]byte, 16)); len(q.a.Mistakes()) > 0 {
 			t.Errorf("after a wrong password got %+v, want no mistake", q.a.Mistakes())
 		}
 		wronged.comeBack(q.c, wronged.client.Session.Password)
-		told.mu.Lock()
-		if d := told.departures; len(d) != 1 || d[0].Crashed || d[0].Returned.IsZero() {
+		sink.mu.Lock()
+		if d := sink.departures; len(d) != 1 || d[0].Crashed || d[0].Returned.IsZero() {
 			t.Errorf("got the departures %+v, want one that has returned and not crashed", d)
 		}
-		told.mu.Unlock()
+		sink.mu.Unlock()
 
 		same.kill()
 		other.kill()

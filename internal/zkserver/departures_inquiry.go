@@ -14,29 +14,32 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Publicity says what a server's admin port shows to anybody. Clients that ask for departures may learn that, too.
+// This file answers clients that ask for departures with a getData of a proto.DeparturesPath. They page through a feed
+// with a cursor, and see only what the ACLs or the admin port would show them anyway.
+
+// Publicity describes what a server's admin port shows to anybody. Clients that ask for departures may see that, too.
 // Its methods must be safe for concurrent use, and are called without a lock.
 type Publicity interface {
 	// MemberName returns the name of the server with an ID, or "".
 	MemberName(id string) string
-	// Shows reports whether the servers of a cluster are public, and the reasons for which they have aborted.
+	// Shows reports whether a cluster's servers are public, and whether the reasons for their aborts are.
 	Shows(cluster znode.Path) (servers, abortReasons bool)
 }
 
-// SetPublicity widens what clients learn of departures. Before the first call, nothing counts as public.
+// SetPublicity lets clients see the details of departures that p declares public. Before the first call, none are.
 func (s *Server) SetPublicity(p Publicity) {
 	s.publicity.Store(&p)
-	s.renewFeed(allDepartures)
+	s.republishDepartures(allDepartures)
 }
 
-// noPublicity is that of a server without an admin port.
+// noPublicity is the Publicity of a server without an admin port.
 type noPublicity struct{}
 
 func (noPublicity) MemberName(string) string { return "" }
 
 func (noPublicity) Shows(znode.Path) (servers, abortReasons bool) { return false, false }
 
-// answerInquiry is conn.Options.Departures.
+// answerInquiry implements conn.Options.Departures.
 func (s *Server) answerInquiry(q conn.Inquiry) (data []byte) {
 	if s.cfg.Noted != nil {
 		s.observers.hooks.Try(func() { data, _ = json.Marshal(s.departuresFor(q)) }) // plain data
@@ -44,8 +47,9 @@ func (s *Server) answerInquiry(q conn.Inquiry) (data []byte) {
 	return data
 }
 
-// departuresFor returns what a client may learn. It must be able to read a znode's parent. Unless the cluster's servers
-// are public, it must also be able to read those that are there now, and the parent's ancestors.
+// departuresFor returns the departures that a client may see. The client must be allowed to read the departed znode's
+// parent. Unless the cluster's servers are public, it must also be allowed to read the parent's ancestors, and the
+// znodes of the cluster's current servers.
 func (s *Server) departuresFor(q conn.Inquiry) proto.Departures[departureRow] {
 	var public Publicity = noPublicity{}
 	if p := s.publicity.Load(); p != nil {
@@ -73,21 +77,22 @@ func (s *Server) departuresFor(q conn.Inquiry) proto.Departures[departureRow] {
 	return answer
 }
 
-// foundDeparture is that of a znode whose parent the client may read. protected means that other ACLs object.
+// foundDeparture is the departure of a znode whose parent the client may read. protected means that the client fails
+// one of the other conditions of departuresFor.
 type foundDeparture struct {
 	record.Ephemeral
 	stored    *record.Departure
 	protected bool
 }
 
-// findDepartures is the part of an answer that needs the replica's lock.
+// findDepartures does the part of departuresFor that needs the replica's lock.
 func (s *Server) findDepartures(q conn.Inquiry) (found []foundDeparture, answer proto.Departures[departureRow]) {
 	s.replica.View(func(v *replica.View) {
 		page, cursor, more := s.feed.after(q.Cursor, q.Root)
 		if answer.Cursor, answer.More = cursor, more; len(page) == 0 {
 			return
 		}
-		closed := s.closedClusters(v, q.MayRead)
+		closed := s.protectedClusters(v, q.MayRead)
 		for _, e := range page {
 			stored, parent := v.Departure(e), v.Node(e.Path.Parent())
 			if stored == nil {
@@ -107,8 +112,8 @@ func (s *Server) findDepartures(q conn.Inquiry) (found []foundDeparture, answer 
 	return found, answer
 }
 
-// closedClusters returns the clusters that have a server whose znode the client may not read.
-func (s *Server) closedClusters(v *replica.View, mayRead func([]znode.ACL) bool) map[znode.Path]bool {
+// protectedClusters returns the clusters that have a server whose znode the client may not read.
+func (s *Server) protectedClusters(v *replica.View, mayRead func([]znode.ACL) bool) map[znode.Path]bool {
 	if readsAll(v, mayRead) {
 		return nil
 	}
@@ -176,15 +181,15 @@ func rowOf(d Departure, member string) departureRow {
 	}
 }
 
-// maxPageBytes bounds one answer of the feed, if a row takes rowBytes beside its path.
+// maxPageBytes limits the size of one page of the feed. A row is estimated at rowBytes plus the length of its path.
 const maxPageBytes, rowBytes = 128 << 10, 512
 
-// departureFeed numbers the departures in the order in which this server has learned or corrected them. So a client
-// that asks for news pays for the news only. Its lock is taken after the replica's.
+// departureFeed numbers the departures in the order in which this server has learned of them or corrected them. A
+// client passes the last number that it has seen as a cursor, so a request costs only as much as there is news.
 type departureFeed struct {
-	mu      sync.Mutex
-	last    uint64
-	entries []feedEntry // by number
+	mu      sync.Mutex  // guards the fields below; it is taken after the replica's lock
+	last    uint64      // the highest number so far; it only grows
+	entries []feedEntry // sorted by number, and no number occurs twice
 }
 
 type feedEntry struct {
@@ -199,8 +204,9 @@ func (f *departureFeed) add(e record.Ephemeral) {
 	f.entries = append(f.entries, feedEntry{e, f.last})
 }
 
-// renew makes the chosen departures of v news again, and returns them. It drops those that v has forgotten.
-func (f *departureFeed) renew(
+// republish moves the chosen departures of v to the end of the feed, and returns them. It also drops the entries whose
+// departures v no longer has.
+func (f *departureFeed) republish(
 	v *replica.View, chosen func(record.Ephemeral) bool,
 ) map[record.Ephemeral]*record.Departure {
 	news := map[record.Ephemeral]*record.Departure{}
@@ -233,16 +239,16 @@ func (f *departureFeed) after(cursor uint64, root znode.Path) (page []record.Eph
 		if size >= maxPageBytes {
 			return page, e.number - 1, true
 		}
-		if below(e.Path, root) {
+		if isAtOrBelow(e.Path, root) {
 			page, size = append(page, e.Ephemeral), size+rowBytes+len(e.Path)
 		}
 	}
 	return page, f.last, false
 }
 
-// renewFeed calls departureFeed.renew.
-func (s *Server) renewFeed(chosen func(record.Ephemeral) bool) {
-	s.replica.View(func(v *replica.View) { s.feed.renew(v, chosen) })
+// republishDepartures calls departureFeed.republish with a view of the replica.
+func (s *Server) republishDepartures(chosen func(record.Ephemeral) bool) {
+	s.replica.View(func(v *replica.View) { s.feed.republish(v, chosen) })
 }
 
 func allDepartures(record.Ephemeral) bool { return true }

@@ -16,6 +16,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file maintains the records about the ephemeral znodes that Config.Noted selects. An arrival describes the owner
+// of such a znode while it exists, and a departure says why it was deleted. An exit adds to a departure how the owner's
+// process ended.
+
 const (
 	// presenceInterval is the time between two checks of which clients are connected.
 	presenceInterval = 500 * time.Millisecond
@@ -24,8 +28,8 @@ const (
 	absenceTimeout = time.Second
 )
 
-// updateArrivals records in the arrivals of noted znodes whether this server's clients are connected, which
-// the other servers cannot see. It runs until Close.
+// updateArrivals keeps the arrivals of this server's clients up to date, so that the other servers can see whether
+// those clients are connected. It runs until Close.
 func (s *Server) updateArrivals() {
 	if s.cfg.Noted == nil {
 		return
@@ -47,16 +51,16 @@ func (s *Server) outdatedArrivals() []tree.Request {
 			if !ours || rec == nil || rec.Server != s.cfg.ID {
 				continue
 			}
-			shim := a.Server
+			server := a.Server
 			switch {
 			case client.Connected:
-				shim = s.cfg.ID
+				server = s.cfg.ID
 			case client.Heard >= absenceTimeout:
-				shim = ""
+				server = ""
 			}
-			if shim != a.Server {
+			if server != a.Server {
 				corrected := *a
-				corrected.Server = shim
+				corrected.Server = server
 				r := internalRequest(tree.SetArrival{Ephemeral: ephemeral, Arrival: corrected})
 				r.Epoch = rec.Epoch // the request fails if the session has moved by then
 				outdated = append(outdated, r)
@@ -70,68 +74,68 @@ func (s *Server) outdatedArrivals() []tree.Request {
 }
 
 const (
-	// maxDepartures is how many departures are kept for each cluster: the latest.
+	// maxDepartures is how many of the latest departures are kept for each cluster.
 	maxDepartures = 10_000
-	// pruneInterval is the time between two looks for those to be forgotten, and pruneAtOnce
-	// how many a request forgets.
+	// pruneInterval is the time between two rounds of pruning, and pruneAtOnce is how many departures one request
+	// deletes.
 	pruneInterval = time.Minute
 	pruneAtOnce   = 500
 )
 
-// pruneDepartures forgets the departures that are too old or too many, until Close. The server
-// that writes does so for all.
+// pruneDepartures deletes the departures that are too old or too many, until Close. Only the writer deletes them, on
+// behalf of all servers.
 func (s *Server) pruneDepartures() {
 	s.every(pruneInterval, func() {
-		s.renewFeed(noDepartures)
+		s.republishDepartures(noDepartures)
 		if _, writes := s.committer.Head(); !writes || s.cfg.Noted == nil {
 			return
 		}
 		old := s.oldDepartures(time.Now().Add(-s.cfg.KeepDepartures).UnixMilli())
 		for part := range slices.Chunk(old, pruneAtOnce) {
-			s.committer.Do(s.ctx, internalRequest(tree.ForgetDepartures{Znodes: part})) // or the next time
+			s.committer.Do(s.ctx, internalRequest(tree.ForgetDepartures{Znodes: part})) // the next round retries
 		}
 		s.pruneExits()
 	})
 }
 
-// internalRequest is a request of this server's.
+// internalRequest returns a request that the server makes itself.
 func internalRequest(op tree.Op) tree.Request {
 	return tree.Request{Internal: true, Now: time.Now().UnixMilli(), Op: op}
 }
 
-// oldDepartures returns those that were before the time since, or are not among the latest of their cluster. The
-// clusters that have been deleted count as one, so the size of the tree bounds what is kept.
+// oldDepartures returns the departures that happened before since, or are not among the latest of their cluster. All
+// deleted clusters count as one, so the size of the tree bounds what is kept.
 func (s *Server) oldDepartures(since int64) []record.Ephemeral {
 	type departure struct {
-		stay    record.Ephemeral
-		left    int64
-		cluster znode.Path
+		ephemeral record.Ephemeral
+		left      int64
+		cluster   znode.Path
 	}
 	var all []departure
 	s.replica.View(func(v *replica.View) {
-		for stay, d := range v.Departures() {
-			cluster := s.clusterOf(stay.Path)
+		for ephemeral, d := range v.Departures() {
+			cluster := s.clusterOf(ephemeral.Path)
 			if v.Node(cluster) == nil {
 				cluster = ""
 			}
-			all = append(all, departure{stay, d.Left, cluster})
+			all = append(all, departure{ephemeral, d.Left, cluster})
 		}
 	})
 	slices.SortFunc(all, func(a, b departure) int {
-		return cmp.Or(cmp.Compare(a.left, b.left), a.stay.Compare(b.stay))
+		return cmp.Or(cmp.Compare(a.left, b.left), a.ephemeral.Compare(b.ephemeral))
 	})
 	var old []record.Ephemeral
 	newer := map[znode.Path]int{}
 	for _, d := range slices.Backward(all) {
 		if newer[d.cluster]++; d.left < since || newer[d.cluster] > maxDepartures {
-			old = append(old, d.stay)
+			old = append(old, d.ephemeral)
 		}
 	}
 	slices.Reverse(old)
 	return old
 }
 
-// exits holds what RecordExits has added to departures. exitName names the notes.
+// exits is the topic of the notes that RecordExits writes. exitName returns their names.
 const exits notes.Topic[exit] = "exit"
 
 type exit struct {
@@ -176,7 +180,7 @@ func (s *Server) announceExits(ctx context.Context) {
 	for {
 		changed := s.notes.Changed()
 		if now := exits.Names(s.notes); !maps.Equal(now, known) {
-			s.repeatDepartures(func(e record.Ephemeral) bool {
+			s.resendDepartures(func(e record.Ephemeral) bool {
 				name := exitName(e.Session, e.Since)
 				return now[name] && !known[name]
 			})
@@ -190,10 +194,11 @@ func (s *Server) announceExits(ctx context.Context) {
 	}
 }
 
-func (s *Server) repeatDepartures(chosen func(record.Ephemeral) bool) {
+// resendDepartures reports the chosen departures again, both in the feed and to the followers of the tree.
+func (s *Server) resendDepartures(chosen func(record.Ephemeral) bool) {
 	s.replica.View(func(v *replica.View) {
-		for stay, stored := range s.feed.renew(v, chosen) {
-			if d, ok := departureOf(stay, stored); ok {
+		for ephemeral, stored := range s.feed.republish(v, chosen) {
+			if d, ok := departureOf(ephemeral, stored); ok {
 				s.followers.repeat(&d)
 			}
 		}
@@ -204,8 +209,8 @@ func (s *Server) repeatDepartures(chosen func(record.Ephemeral) bool) {
 func (s *Server) pruneExits() {
 	unused := exits.Names(s.notes)
 	s.replica.View(func(v *replica.View) {
-		for stay := range v.Departures() {
-			delete(unused, exitName(stay.Session, stay.Since))
+		for ephemeral := range v.Departures() {
+			delete(unused, exitName(ephemeral.Session, ephemeral.Since))
 		}
 	})
 	var ops []store.Op

@@ -43,7 +43,8 @@ func TestHungServerStopsServing(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				server := memstore.NewServer(memstore.Options{})
 				hook, start, end := hanging(hangs)
-				hung, other := open(t, Config{ID: "a"}, server.Open("/x/", hook)), open(t, Config{ID: "b"}, server.Open("/x/", nil))
+				hung := open(t, Config{ID: "a"}, server.Open("/x/", hook))
+				other := open(t, Config{ID: "b"}, server.Open("/x/", nil))
 				defer hung.Close()
 				defer other.Close()
 				defer end()
@@ -165,13 +166,13 @@ func (l *idleListener) Close() error {
 	return nil
 }
 
-// rotting is a store whose Load passes each key through rot, if that is set.
-type rotting struct {
+// corruptingStore is a store whose Load passes each key through rot, if that is set.
+type corruptingStore struct {
 	store.Store
 	rot atomic.Pointer[func(*store.KV)]
 }
 
-func (r *rotting) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
+func (r *corruptingStore) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
 	return r.Store.Load(ctx, func(kv store.KV) error {
 		if rot := r.rot.Load(); rot != nil {
 			(*rot)(&kv)
@@ -182,19 +183,22 @@ func (r *rotting) Load(ctx context.Context, each func(store.KV) error) (store.Re
 
 func TestDamageIsFoundInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := &rotting{Store: memstore.New()}
+		st := &corruptingStore{Store: memstore.New()}
 		s := open(t, Config{}, st)
 		defer s.Close()
 		mustCreate(client(t, s), "/orders", 0)
 		if c, err := s.Check(t.Context()); err != nil || !c.Checksums || !c.Compared || c.Znodes != 5 {
 			t.Errorf("Check() = %+v, %v; want 5 znodes with checksums, compared", c, err)
 		}
-		st.rot.Store(new(func(kv *store.KV) { kv.Value = bytes.ReplaceAll(kv.Value, []byte("orders"), []byte("mrders")) }))
+		st.rot.Store(new(func(kv *store.KV) {
+			kv.Value = bytes.ReplaceAll(kv.Value, []byte("orders"), []byte("mrders"))
+		}))
 		time.Sleep(2 * minCheckInterval)
 		if err := s.checks.damage.get(); !errors.Is(err, ErrDamaged) || !exists(client(t, s), "/orders") {
 			t.Errorf("the check has found %v; want ErrDamaged, and /orders served from memory", err)
 		}
-		if _, err := New(t.Context(), Config{}, st); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "restore") {
+		if _, err := New(t.Context(), Config{}, st); !errors.Is(err, ErrDamaged) ||
+			!strings.Contains(err.Error(), "restore") {
 			t.Errorf("New() = %v; want ErrDamaged with advice", err)
 		}
 	})
@@ -209,8 +213,10 @@ func TestLostServerKeyEndsNoSession(t *testing.T) {
 		c := dial(t, a)
 		c.Open(4 * time.Second)
 		mustCreate(c, "/lock", znode.ModeEphemeral)
-		st := &rotting{Store: server.Open("/x/", nil)}
-		st.rot.Store(new(func(kv *store.KV) { kv.Key = store.Key(strings.Replace(string(kv.Key), "server", "rerver", 1)) }))
+		st := &corruptingStore{Store: server.Open("/x/", nil)}
+		st.rot.Store(new(func(kv *store.KV) {
+			kv.Key = store.Key(strings.Replace(string(kv.Key), "server", "rerver", 1))
+		}))
 		b := open(t, Config{ID: "b"}, st)
 		defer b.Close()
 		for range 20 {
@@ -226,14 +232,15 @@ func corrupt(t *testing.T, s *Server, p znode.Path) {
 	t.Helper()
 	var r record.Record
 	s.replica.View(func(v *replica.View) { r.Head, _ = v.Head() })
-	r.Before, r.Txns = r.Zxid, []record.Txn{{Changes: []record.Change{{Kind: record.DataSet, Path: p, Data: []byte("wrong")}}}}
+	change := record.Change{Kind: record.DataSet, Path: p, Data: []byte("wrong")}
+	r.Before, r.Txns = r.Zxid, []record.Txn{{Changes: []record.Change{change}}}
 	if err := s.replica.Apply(store.Change{}, &r, nil); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // Whether the wrong tree is the writer's or a follower's, that server stops and the others continue.
-func TestDigest(t *testing.T) {
+func TestDigestMismatchStopsOnlyTheWrongServer(t *testing.T) {
 	for wrong := range 2 {
 		synctest.Test(t, func(t *testing.T) {
 			server := memstore.NewServer(memstore.Options{})
@@ -304,7 +311,8 @@ func TestJournalHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var latency atomic.Int64
 		disk := journaltest.Disk{Latency: func() time.Duration { return time.Duration(latency.Load()) }}
-		s := open(t, Config{Journal: journal.New(disk.Open, "/x/")}, memstore.NewServer(memstore.Options{}).Open("/x/", nil))
+		s := open(t, Config{Journal: journal.New(disk.Open, "/x/")},
+			memstore.NewServer(memstore.Options{}).Open("/x/", nil))
 		defer s.Close()
 		dial(t, s).Open(8 * time.Second) // this records the journal in the store
 		latency.Store(int64(10 * time.Second))
@@ -318,7 +326,7 @@ func TestJournalHangs(t *testing.T) {
 		if err := s.Health(); err != nil {
 			t.Errorf("when it answers: %v", err)
 		}
-		if slow := s.counts().SlowWrites; slow != 1 {
+		if slow := s.historyCounts().SlowWrites; slow != 1 {
 			t.Errorf("%d slow writes are told of", slow)
 		}
 	})

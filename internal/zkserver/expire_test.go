@@ -38,7 +38,7 @@ func (q *trio) wantExpire(s *Server, host, want string) {
 }
 
 // Every member knows that a server has missed its ping, until the server is heard from again.
-func TestSilence(t *testing.T) {
+func TestSilenceOfAProcessIsKnownToEveryMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		p := q.start(q.a, 2)
@@ -56,7 +56,7 @@ func TestSilence(t *testing.T) {
 }
 
 // Any member can end the sessions of a machine that is off, and ends no others.
-func TestExpire(t *testing.T) {
+func TestExpireEndsOnlyTheSessionsOfTheMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := openTrio(t, nil)
 		off, hangs := q.start(q.a, 2), q.start(q.a, 3)

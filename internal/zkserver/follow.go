@@ -15,30 +15,33 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file keeps the replica in step with the store. The server watches the store's changes, and loads the whole tree
+// again if it has missed some. It retires if the store holds something that it must not serve.
+
 const (
 	// loadTimeout bounds the loading of the whole tree.
 	loadTimeout = 5 * time.Minute
-	// maxPause is the longest wait before the stream is asked for again: clients
-	// are served again when it flows.
+	// maxPause is the longest wait before the watch is opened again. It is short, because clients cannot be served
+	// without the watch.
 	maxPause = 200 * time.Millisecond
 )
 
-// follow brings every change of the store to the replica, until Close.
-func (s *Server) follow() {
+// followStore applies every change of the store to the replica, until Close.
+func (s *Server) followStore() {
 	pause := time.Duration(0)
 	for {
 		began := time.Now()
-		var foreign error
+		var fatal error
 		err := s.store.Watch(s.ctx, s.replica.Seen()+1, func(c store.Change) error {
-			if foreign = cmp.Or(s.store.reason(), s.readable(c)); foreign != nil {
-				return foreign
+			if fatal = cmp.Or(s.store.reason(), s.checkFormat(c)); fatal != nil {
+				return fatal
 			}
 			return s.committer.Apply(c)
 		})
 		if s.ctx.Err() != nil {
 			return
 		}
-		if foreign == nil && pause < maxPause { // else it has been said
+		if fatal == nil && pause < maxPause { // otherwise it has been logged
 			s.log.Warn().Err(err).Msg("the store's stream ended")
 		}
 		if errors.Is(err, store.ErrCompacted) || errors.Is(err, record.ErrCorrupt) || errors.Is(err, ErrDamaged) {
@@ -49,17 +52,17 @@ func (s *Server) follow() {
 			case s.store.retired() != nil:
 				return
 			case errors.Is(err, record.ErrVersion), errors.Is(err, record.ErrRestoring):
-				foreign = err
+				fatal = err
 			case errors.Is(err, ErrDamaged):
 				s.checks.request()
 				wait(s.ctx, minCheckDelay)
 			}
 		}
-		if errors.Is(foreign, record.ErrRestoring) && s.replica.Source() != nil {
-			foreign = s.awaitCopy()
+		if errors.Is(fatal, record.ErrRestoring) && s.replica.Source() != nil {
+			fatal = s.awaitCopy()
 		}
-		if foreign != nil {
-			s.retire(foreign)
+		if fatal != nil {
+			s.retire(fatal)
 			return
 		}
 		if err == nil || time.Since(began) > 10*time.Second {
@@ -72,7 +75,7 @@ func (s *Server) follow() {
 	}
 }
 
-// reload makes up for changes that the store no longer has.
+// reload loads the whole tree again, because the watch cannot deliver the changes that the replica lacks.
 func (s *Server) reload() error {
 	ctx, cancel := context.WithTimeout(s.ctx, loadTimeout)
 	defer cancel()
@@ -82,7 +85,7 @@ func (s *Server) reload() error {
 	}
 	all, err := s.load(ctx)
 	if err != nil {
-		if !errors.Is(err, record.ErrRestoring) { // which is expected, or the reason to retire
+		if !errors.Is(err, record.ErrRestoring) { // that one is expected, or is logged on retiring
 			s.log.Error().Err(err).Msg("the tree could not be loaded")
 		}
 		return err
@@ -92,15 +95,15 @@ func (s *Server) reload() error {
 	return nil
 }
 
-// awaitCopy loads the tree, which is a copy that is being made anew, as soon as it is there. The error says that this
-// build cannot read it.
+// awaitCopy waits while a ZooKeeper's tree is copied again, and loads the new copy as soon as it is complete. It
+// returns an error if this build cannot read the copy, or the server has retired.
 func (s *Server) awaitCopy() error {
 	s.log.Info().Msg(serving.ErrCopying.Error())
 	s.step(serving.CopyBegins)
 	for wait(s.ctx, maxPause) {
 		switch err := s.reload(); {
 		case err == nil:
-			s.step(serving.CopyEnds) // until the store has been asked
+			s.step(serving.CopyEnds) // the next probe decides the mode
 			return nil
 		case errors.Is(err, record.ErrVersion), s.store.retired() != nil:
 			return err
@@ -109,9 +112,9 @@ func (s *Server) awaitCopy() error {
 	return nil
 }
 
-// readable returns an error if the change makes the tree unreadable for this version: a later version has
+// checkFormat returns an error if the change makes the tree unreadable for this version: a later version has
 // converted it, or a snapshot is being restored over it.
-func (s *Server) readable(c store.Change) error {
+func (s *Server) checkFormat(c store.Change) error {
 	for i := range c.Events {
 		if e := &c.Events[i]; e.Key == record.MetaKey && !e.Delete {
 			if _, err := s.replica.CheckFormat(e.Value); !errors.Is(err, replica.ErrFormat) {

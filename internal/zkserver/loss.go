@@ -19,12 +19,16 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file handles a store that has lost acknowledged writes, as an etcd does that is restored from a backup. A server
+// that notices the loss retires, keeps its tree in memory, and reports the loss in a note. The servers that serve the
+// older tree then end the sessions from before the loss. Package rollback holds the rules.
+
 // lossState records whether the store has lost data that this server has seen.
 type lossState struct {
 	// checking has capacity 1, and is full during checkContinuity. A mutex would stop simulated time in tests.
 	checking chan struct{}
 	// err describes the loss. A more precise error may replace it, but it is never cleared.
-	err health
+	err atomicError
 	// rolledBack is set if the loss is due to a store that went back in time. err is set before it.
 	rolledBack atomic.Pointer[rollback.Loss]
 }
@@ -55,7 +59,7 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 		case step == rollback.Refuse:
 			s.onLost(facts.Gone)
 		case step != rollback.Serve:
-			s.setLost(s.report(facts.Claim))
+			s.setLost(s.reportRollback(facts.Claim))
 		}
 	}
 	lost := s.loss.err.get()
@@ -65,8 +69,9 @@ func (s *Server) checkContinuity(ctx context.Context) error {
 	return lost
 }
 
-// report retires the server, and tries to make its claim known. It returns what the operator must be told.
-func (s *Server) report(claim *rollback.Claim) error {
+// reportRollback retires the server, and tries to record its claim in the store. It returns an error that explains the
+// situation to the operator.
+func (s *Server) reportRollback(claim *rollback.Claim) error {
 	s.setLost(errors.New("this server has seen writes that etcd lacks; do not restart it yet, because it needs some " +
 		"seconds to find out whether other servers still serve that etcd"))
 	s.retire(s.loss.err.get())
@@ -90,7 +95,7 @@ func (s *Server) Retired() error {
 	return s.store.reason() // the report may have just replaced it
 }
 
-// Losses returns the times at which the store is known to have gone back, the oldest first.
+// Losses returns the known occasions on which the store went back in time, oldest first.
 func (s *Server) Losses() []rollback.Loss {
 	all := slices.Collect(maps.Values(rollback.Losses.All(s.notes)))
 	if own := s.loss.rolledBack.Load(); own != nil { // a server that has retired gets no more notes
@@ -110,7 +115,7 @@ func (s *Server) Disputants() []string {
 	return rollback.Disputants(rollback.Disputes.All(s.notes), s.Losses(), time.Now())
 }
 
-// watchLosses settles the losses that other servers report, until Close.
+// watchLosses calls settleLosses every second, for the losses that other servers report, until Close.
 func (s *Server) watchLosses() {
 	s.every(time.Second, func() {
 		if err := s.settleLosses(s.ctx); err != nil && s.ctx.Err() == nil {
@@ -125,14 +130,15 @@ func (s *Server) settleLosses(ctx context.Context) error {
 		if loss.Settled {
 			continue
 		}
-		if err := s.settle(ctx, loss); err != nil {
+		if err := s.settleLoss(ctx, loss); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Server) settle(ctx context.Context, loss rollback.Loss) error {
+// settleLoss ends the sessions that were opened before the loss, and then marks it as settled.
+func (s *Server) settleLoss(ctx context.Context, loss rollback.Loss) error {
 	// This record separates the loss from any later one, which must get a note of its own.
 	if err := s.committer.AppendNoOp(ctx); err != nil {
 		return err

@@ -44,7 +44,7 @@ func TestLossEndsOnlyOlderSessions(t *testing.T) {
 			want string
 		}{
 			{kept, "0 losses, /old true, /new true, <nil>"},
-			{rollback.Mark{Zxid: 1}, "0 losses, /old true, /new true, another tree"}, // older than the founding
+			{rollback.Mark{Zxid: 1}, "0 losses, /old true, /new true, another tree"}, // older than the bootstrap
 			{rollback.Mark{Tree: "other", Zxid: lost.Zxid}, "0 losses, /old true, /new true, another tree"},
 			{lost, "1 losses, /old false, /new true, <nil>"},
 			{lost, "1 losses, /old false, /new true, <nil>"},

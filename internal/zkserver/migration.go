@@ -12,7 +12,10 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// Source is the ZooKeeper that a tree is a copy of.
+// This file holds the server's part in a live move from ZooKeeper, and back. While the tree is a copy of a ZooKeeper's,
+// or is about to become a ZooKeeper's again, the server holds it but does not serve it.
+
+// Source describes the ZooKeeper from which a tree is copied.
 type Source struct {
 	// Since is when copying began, in milliseconds since the Unix epoch.
 	Since int64
@@ -24,7 +27,7 @@ type Source struct {
 // Source returns the ZooKeeper that the tree is a copy of, or nil if the tree is not a copy.
 func (s *Server) Source() *Source { return (*Source)(s.replica.Source()) }
 
-// ShowCopy makes About report the state of the copy from progress, until ctx ends. progress need not set Copy.Of.
+// ShowCopy makes About call progress for the state of the copy, until ctx ends. progress need not set Copy.Of.
 func (s *Server) ShowCopy(ctx context.Context, progress func() Copy) {
 	s.copyProgress.Store(&progress)
 	context.AfterFunc(ctx, func() { s.copyProgress.CompareAndSwap(&progress, nil) })
@@ -44,7 +47,7 @@ type Copy struct {
 	Compared int
 }
 
-func (s *Server) copy() *Copy {
+func (s *Server) copyStatus() *Copy {
 	src := s.replica.Source()
 	if src == nil {
 		return nil
@@ -57,8 +60,8 @@ func (s *Server) copy() *Copy {
 	return &c
 }
 
-// follows reports whether the tree is a copy of a ZooKeeper that is still serving.
-func (s *Server) follows() bool {
+// copiesLiveZooKeeper reports whether the tree is a copy of a ZooKeeper that is still serving.
+func (s *Server) copiesLiveZooKeeper() bool {
 	src := s.Source()
 	return src != nil && src.Servers != ""
 }
@@ -66,7 +69,7 @@ func (s *Server) follows() bool {
 // Leave makes all servers of the store disconnect their clients and stop writing, so that a ZooKeeper can
 // take over the tree as it is. Stay undoes it.
 func (s *Server) Leave(ctx context.Context) error {
-	if s.follows() {
+	if s.copiesLiveZooKeeper() {
 		return commit.ErrCopy
 	}
 	if err := s.committer.Leave(ctx); err != nil {
@@ -93,10 +96,11 @@ func (s *Server) Stay(ctx context.Context) error {
 
 // StayForGood gives up the option of moving back to a ZooKeeper. After a Leave, it also serves clients again.
 func (s *Server) StayForGood(ctx context.Context) error {
-	if s.follows() {
+	if s.copiesLiveZooKeeper() {
 		return commit.ErrCopy
 	}
-	_, err := s.store.Commit(ctx, store.Txn{Ops: []store.Op{{Key: record.SourceKey, Delete: true}, {Key: record.ReturnKey, Delete: true}}})
+	ops := []store.Op{{Key: record.SourceKey, Delete: true}, {Key: record.ReturnKey, Delete: true}}
+	_, err := s.store.Commit(ctx, store.Txn{Ops: ops})
 	return err
 }
 

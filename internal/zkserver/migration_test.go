@@ -18,7 +18,7 @@ import (
 )
 
 // Servers of the former ZooKeeper that run again are reported as long as they run, and logged once.
-func TestFormerRuns(t *testing.T) {
+func TestRunningFormerZooKeeperIsReported(t *testing.T) {
 	const former = "server.1=a:2888:3888\n"
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer

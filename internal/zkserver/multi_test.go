@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestLongMulti(t *testing.T) {
+func TestOnlyHBaseServersMaySendALongMulti(t *testing.T) {
 	const half = 512 << 10
 	for name, c := range map[string]struct {
 		maxBuffer, storeBytes int

@@ -13,10 +13,14 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// observers are the server's parts that may fail while it goes on serving.
+// This file connects the server to the code that only observes it: the history, crash detection, the guard and the
+// callbacks of Config. A panic in any of them must not stop the server.
+
+// observers holds the supervisors of the components that may fail while the server goes on serving.
 type observers struct {
 	history, crashes, guard *supervisor.Part
-	// hooks note something about a request or a change, in the goroutine that handles it.
+	// hooks supervises the callbacks that record something about a request or a change, in the goroutine that handles
+	// it.
 	hooks *supervisor.Part
 }
 
@@ -26,7 +30,7 @@ func newObservers(s *supervisor.Supervisor) observers {
 	}
 }
 
-// supervise returns c with functions that do not panic: a guard that fails allows the write, and a filter that fails
+// supervise returns c with callbacks that do not panic: a guard that panics allows the write, and a filter that panics
 // selects nothing.
 func (o observers) supervise(c Config) Config {
 	c.Noted, c.Sought = o.filter(c.Noted), o.filter(c.Sought)
@@ -75,14 +79,15 @@ func (s *Server) newRecorder() recorder {
 	if h.Dir == "" {
 		return noRecorder{}
 	}
-	return history.New(history.Options{Dir: h.Dir, Age: h.Age, Size: h.Size, Log: s.log, Count: s.counts})
+	return history.New(history.Options{Dir: h.Dir, Age: h.Age, Size: h.Size, Log: s.log, Count: s.historyCounts})
 }
 
-// slowWriteLog2 sets the disk wait from which the history counts a write as slow: 2^29 ns, about half a second.
+// slowWriteLog2 is the base-2 logarithm of the time from which the history counts a write as slow: 2^29 ns, about half
+// a second.
 const slowWriteLog2 = 29
 
-// counts returns the load and the delays since the start, for the history.
-func (s *Server) counts() history.Counts {
+// historyCounts returns the load and the delays since the start, for the history.
+func (s *Server) historyCounts() history.Counts {
 	now, served := time.Now(), s.hub.Stats()
 	awaited := metrics.Commit
 	if s.cfg.Journal != nil {

@@ -64,7 +64,7 @@ func TestWritesSurvivePanicsInTheConfig(t *testing.T) {
 }
 
 // The history receives the total length of outages, including a current one, and the number of leader changes.
-func TestCounts(t *testing.T) {
+func TestHistoryGetsOutageTimeAndLeaderChanges(t *testing.T) {
 	for _, c := range []struct {
 		leaders func() int64
 		want    int64
@@ -75,15 +75,15 @@ func TestCounts(t *testing.T) {
 				t.Fatal(err)
 			}
 			synctest.Wait() // a server that serves would end the outage at its next step
-			if got := s.counts(); got.Leaders != c.want || got.Away != 0 {
+			if got := s.historyCounts(); got.Leaders != c.want || got.Away != 0 {
 				t.Errorf("counts() = %+v; want %d leaders and no time away", got, c.want)
 			}
 			s.outages.begin(time.Now(), time.Now())
 			time.Sleep(time.Millisecond)
-			during := s.counts().Away
+			during := s.historyCounts().Away
 			s.outages.end(time.Now())
 			time.Sleep(time.Millisecond)
-			if after := s.counts().Away; during != time.Millisecond || after != during {
+			if after := s.historyCounts().Away; during != time.Millisecond || after != during {
 				t.Errorf("away for %v during the outage, and for %v after it; want 1ms both times", during, after)
 			}
 			if err := s.Close(); err != nil {
@@ -95,7 +95,7 @@ func TestCounts(t *testing.T) {
 
 // A server is cut off for so long that the log no longer has the changes that it missed. It still knows the
 // sessions that began in that time, and its history does not claim to cover that time.
-func TestReplaced(t *testing.T) {
+func TestReplacedTreeKeepsAuthorsAndLeavesAGapInTheHistory(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})

@@ -12,6 +12,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file creates or loads the tree when a server starts.
+
 // ErrNoData means that the store holds no tree. New returns it if Config.RequireData is set.
 var ErrNoData = errors.New("there is no hquorum data here")
 
@@ -27,8 +29,8 @@ func (s *Server) createTree(ctx context.Context) error {
 	if s.cfg.RequireData {
 		return ErrNoData
 	}
-	made, err := replica.NewTree().Write(ctx, s.store, nothing, s.cfg.ZxidFloor, func() {})
-	s.bootstrapped = made
+	created, err := replica.NewTree().Write(ctx, s.store, nothing, s.cfg.ZxidFloor, func() {})
+	s.bootstrapped = created
 	return err
 }
 
@@ -39,7 +41,7 @@ func (s *Server) load(ctx context.Context) (*replica.Loaded, error) {
 // open loads the tree, converting it first if it is in the format of build 70f9f03. In that case it also
 // waits for an unreachable store, whose members may be in the middle of the same upgrade.
 func (s *Server) open(ctx context.Context) error {
-	for former, verified := false, false; ; {
+	for converting, verified := false, false; ; {
 		var all *replica.Loaded
 		err := replica.Retry(ctx, func() (err error) { all, err = s.load(ctx); return err })
 		switch {
@@ -61,13 +63,13 @@ func (s *Server) open(ctx context.Context) error {
 				continue
 			}
 		case errors.Is(err, replica.ErrFormat):
-			former = true
+			converting = true
 			if err = s.convert(ctx); err == nil {
 				continue
 			}
 			err = fmt.Errorf("convert the data of build 70f9f03: %w", err)
 		}
-		if !former || !store.Unanswered(err) || !wait(ctx, openRetryInterval) {
+		if !converting || !store.Unanswered(err) || !wait(ctx, openRetryInterval) {
 			return err
 		}
 	}

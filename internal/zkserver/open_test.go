@@ -64,7 +64,8 @@ func TestLaterFormat(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var log bytes.Buffer
 				server := memstore.NewServer(memstore.Options{})
-				s := open(t, Config{Log: zerolog.New(zerolog.SyncWriter(&log)).Level(zerolog.InfoLevel)}, server.Open("/x/", nil))
+				s := open(t, Config{Log: zerolog.New(zerolog.SyncWriter(&log)).Level(zerolog.InfoLevel)},
+					server.Open("/x/", nil))
 				defer s.Close()
 				synctest.Wait()
 				other := server.Open("/x/", nil)
@@ -100,7 +101,8 @@ func TestLaterFormat(t *testing.T) {
 func TestStartOnLaterFormat(t *testing.T) {
 	server := memstore.NewServer(memstore.Options{})
 	st := server.Open("/x/", nil)
-	if _, err := st.Commit(t.Context(), store.Txn{Ops: []store.Op{{Key: record.MetaKey, Value: laterMeta}}}); err != nil {
+	txn := store.Txn{Ops: []store.Op{{Key: record.MetaKey, Value: laterMeta}}}
+	if _, err := st.Commit(t.Context(), txn); err != nil {
 		t.Fatal(err)
 	}
 	_, err := New(t.Context(), Config{Log: zerolog.Nop()}, st)
@@ -124,7 +126,8 @@ func TestStartOnFullStore(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 		time.Sleep(time.Minute)
-		if _, got, ok := connect(t, s, proto.ConnectRequest{}); !ok || !got.ReadOnly || !errors.Is(s.Health(), store.ErrNoSpace) {
+		if _, got, ok := connect(t, s, proto.ConnectRequest{}); !ok || !got.ReadOnly ||
+			!errors.Is(s.Health(), store.ErrNoSpace) {
 			t.Errorf("%+v %v %v", got, ok, s.Health())
 		}
 		server.SetFull(false)
@@ -159,7 +162,8 @@ func TestRequireData(t *testing.T) {
 
 // Once the server has retired, writes fail and do not count as calls. Reads still work.
 func TestRetiredStore(t *testing.T) {
-	s, ctx, why := &retiringStore{TimedStore: metrics.NewTimedStore(memstore.New(), nil)}, t.Context(), errors.New("that is why")
+	s, ctx, why := &retiringStore{TimedStore: metrics.NewTimedStore(memstore.New(), nil)}, t.Context(),
+		errors.New("that is why")
 	s.retire(why)
 	_, commit := s.Commit(ctx, store.Txn{})
 	_, grant := s.Grant(ctx, 1, time.Second)
@@ -184,7 +188,7 @@ func TestRestoresDoNotShareZxids(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	backup := restoredFloor(replica.NextZxid(0, now), now)
 	lost, next := restoredFloor(backup, now.Add(time.Minute)), restoredFloor(backup, now.Add(2*time.Minute))
-	if apart := max(next-lost, lost-next); apart < 1<<20 || next < backup+aDay {
+	if apart := max(next-lost, lost-next); apart < 1<<20 || next < backup+zxidsPerDay {
 		t.Errorf("from %#x, two restores continue at %#x and %#x; want them a day ahead, and far apart",
 			backup, lost, next)
 	}

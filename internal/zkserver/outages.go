@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// pulseInterval is the time between two beats, which show that the process is running.
-	pulseInterval = 250 * time.Millisecond
-	// minFreeze is the shortest gap between two beats that counts as an outage.
+	// heartbeatInterval is the time between two heartbeats, which show that the process is running.
+	heartbeatInterval = 250 * time.Millisecond
+	// minFreeze is the shortest gap between two heartbeats that counts as an outage.
 	minFreeze = 2 * time.Second
 )
 
-// outages measures the periods in which clients were not served, because they were disconnected or because
-// the process was frozen. No moment counts twice, and none counts while the clients belong to a ZooKeeper.
+// outages measures the periods in which clients were not served, because they were disconnected or because the process
+// was frozen. No moment counts twice, and none counts while a ZooKeeper serves the clients.
 type outages struct {
 	lengths metrics.Distribution // of finished outages, in nanoseconds
 	pauses  timeouts.Delays      // by how much heartbeats were late
 
-	mu    sync.Mutex
-	ran   time.Time // the last beat; zero if pulse is not running
-	since time.Time // when the current outage began; zero if clients are served
-	until time.Time // when the last outage ended
-	idle  bool      // see standBy
+	mu        sync.Mutex // guards the fields below
+	lastBeat  time.Time  // the last heartbeat; zero if heartbeat is not running
+	beganAt   time.Time  // when the current outage began; zero if clients are served
+	lastEnd   time.Time  // when the last outage ended
+	onStandby bool       // see standBy; beganAt is zero meanwhile
 }
 
 // update begins or ends an outage according to the server's mode. A stall of at least limit is an outage, too,
@@ -49,8 +49,8 @@ func (o *outages) heartbeat(ctx context.Context) {
 	for running := true; running; {
 		now := time.Now()
 		o.beat(now)
-		running = wait(ctx, pulseInterval)
-		o.pauses.Observe(time.Since(now) - pulseInterval)
+		running = wait(ctx, heartbeatInterval)
+		o.pauses.Observe(time.Since(now) - heartbeatInterval)
 	}
 }
 
@@ -58,31 +58,31 @@ func (o *outages) heartbeat(ctx context.Context) {
 func (o *outages) beat(now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.thaw(now)
-	o.ran = now
+	o.countFreeze(now)
+	o.lastBeat = now
 }
 
-// thaw counts a freeze that has just ended. Any goroutine may be the first to run after it. o.mu is held.
-func (o *outages) thaw(now time.Time) {
-	if o.ran.IsZero() || now.Sub(o.ran) < minFreeze {
+// countFreeze counts a freeze that has just ended. Any goroutine may be the first to run after it. o.mu is held.
+func (o *outages) countFreeze(now time.Time) {
+	if o.lastBeat.IsZero() || now.Sub(o.lastBeat) < minFreeze {
 		return
 	}
-	if o.since.IsZero() && !o.idle {
-		o.count(o.ran, now)
+	if o.beganAt.IsZero() && !o.onStandby {
+		o.count(o.lastBeat, now)
 	}
-	o.ran = now
+	o.lastBeat = now
 }
 
 // count adds an outage that is over. o.mu is held.
 func (o *outages) count(since, now time.Time) {
-	o.lengths.Observe(int64(max(now.Sub(o.uncounted(since)), 0)))
-	o.until = now
+	o.lengths.Observe(int64(max(now.Sub(o.firstUncounted(since)), 0)))
+	o.lastEnd = now
 }
 
-// uncounted returns the first moment from since on that is not part of an earlier outage. o.mu is held.
-func (o *outages) uncounted(since time.Time) time.Time {
-	if since.Before(o.until) {
-		return o.until
+// firstUncounted returns since, or the end of the last outage if that is later. o.mu is held.
+func (o *outages) firstUncounted(since time.Time) time.Time {
+	if since.Before(o.lastEnd) {
+		return o.lastEnd
 	}
 	return since
 }
@@ -91,8 +91,8 @@ func (o *outages) uncounted(since time.Time) time.Time {
 func (o *outages) begin(since, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.thaw(now); o.since.IsZero() && !o.idle {
-		o.since = o.uncounted(since)
+	if o.countFreeze(now); o.beganAt.IsZero() && !o.onStandby {
+		o.beganAt = o.firstUncounted(since)
 	}
 }
 
@@ -106,24 +106,24 @@ func (o *outages) standBy(now time.Time) { o.finish(now, true) }
 func (o *outages) finish(now time.Time, idle bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.thaw(now); !o.since.IsZero() {
-		o.count(o.since, now)
-		o.since = time.Time{}
+	if o.countFreeze(now); !o.beganAt.IsZero() {
+		o.count(o.beganAt, now)
+		o.beganAt = time.Time{}
 	}
-	if o.idle && !idle { // a stall may have begun before
-		o.until = now
+	if o.onStandby && !idle { // a stall may have begun before
+		o.lastEnd = now
 	}
-	o.idle = idle
+	o.onStandby = idle
 }
 
 // total returns the length of all outages, including the current one.
 func (o *outages) total(now time.Time) time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.thaw(now)
+	o.countFreeze(now)
 	total := time.Duration(o.lengths.Snapshot(now).Sum)
-	if !o.since.IsZero() {
-		total += max(now.Sub(o.since), 0)
+	if !o.beganAt.IsZero() {
+		total += max(now.Sub(o.beganAt), 0)
 	}
 	return total
 }

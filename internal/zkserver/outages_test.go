@@ -9,7 +9,7 @@ import (
 )
 
 // A freeze counts once and in full, whichever method notices it first.
-func TestFreezes(t *testing.T) {
+func TestFreezeCountsOnceAndInFull(t *testing.T) {
 	start := time.Now()
 	at := func(seconds time.Duration) time.Time { return start.Add(seconds * time.Second) }
 	for name, c := range map[string]struct {
@@ -69,7 +69,7 @@ func TestOutageCountsFromItsOnset(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		store.SetDown(false)
 		time.Sleep(time.Minute)
-		if got, want := s.counts().Away, 20*time.Second; (got - want).Abs() > probeInterval {
+		if got, want := s.historyCounts().Away, 20*time.Second; (got - want).Abs() > probeInterval {
 			t.Errorf("got an outage of %v, want %v, give or take %v", got, want, probeInterval)
 		}
 	})

@@ -10,19 +10,22 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
+// This file probes the store. A probe reads the store's current revision, and waits for the replica to reach it. A
+// successful probe proves that the replica was current when the probe began.
+
 const (
-	// probeInterval is the time between two probes. awayInterval is that time while no client is served, and the
+	// probeInterval is the time between two probes. awayInterval replaces it while the server is suspended and the
 	// probes fail at once.
 	probeInterval = 500 * time.Millisecond
 	awayInterval  = 100 * time.Millisecond
-	// maxProbes limits the probes that a store can hold if it ignores their deadlines.
+	// maxProbes limits the probes in flight, in case the store ignores their deadlines.
 	maxProbes = 64
 )
 
 // probeState holds what the probes have found out about the store. All its fields can be read at any time.
 type probeState struct {
 	// After New, only the goroutine of monitorStore writes these three fields.
-	lastErr     health                    // the outcome of the last probe
+	lastErr     atomicError               // the outcome of the last probe
 	answeredAt  atomic.Pointer[time.Time] // when a probe last succeeded, or else when the tree was loaded
 	silentSince atomic.Pointer[time.Time] // when the first probe after the last answer began, or nil
 
@@ -58,7 +61,7 @@ func (s *Server) monitorStore() {
 			s.running.Go(func() { outcomes <- s.probe(timeout) })
 		}
 	}
-	var confirmed, asked, diagnosed time.Time
+	var confirmed, probedAt, diagnosedAt time.Time
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for {
@@ -81,14 +84,14 @@ func (s *Server) monitorStore() {
 				confirmed = now
 				s.endSilence()
 			}
-			due := pending == 0 || time.Since(asked) >= probeInterval // a short tick must not flood a slow store
+			due := pending == 0 || time.Since(probedAt) >= probeInterval // a short tick must not flood a slow store
 			if due && !copying {
-				asked = time.Now()
-				s.probes.silentSince.CompareAndSwap(nil, new(asked))
+				probedAt = time.Now()
+				s.probes.silentSince.CompareAndSwap(nil, new(probedAt))
 				start(2*s.limits.Request + s.slack())
 				// While answers are late, an extra probe gives up early, because its error names the cause.
-				if pending > 1 && asked.Sub(diagnosed) >= timeouts.Tick {
-					diagnosed = asked
+				if pending > 1 && probedAt.Sub(diagnosedAt) >= timeouts.Tick {
+					diagnosedAt = probedAt
 					start(timeouts.Tick)
 				}
 			}
@@ -97,8 +100,8 @@ func (s *Server) monitorStore() {
 	}
 }
 
-// handleProbe lets clients in as soon as the store answers. It disconnects them when the store has been silent for
-// the limit, or has refused connections for half a tick.
+// handleProbe admits clients as soon as the store answers. It disconnects them when the store has been silent for too
+// long, or has refused connections for half a tick.
 func (s *Server) handleProbe(err error) {
 	if s.state.mode() == serving.Copying {
 		return
@@ -114,18 +117,18 @@ func (s *Server) handleProbe(err error) {
 	s.step(serving.Answered)
 }
 
-// probe confirms that the replica shows all that the store holds now.
+// probe confirms that the replica has everything that the store holds now.
 func (s *Server) probe(timeout time.Duration) error {
-	asked := time.Now()
+	probedAt := time.Now()
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
-	verified := make(chan error, 1) // side by side, because each takes a round trip
+	verified := make(chan error, 1) // concurrently, because each takes a round trip
 	go func() { verified <- s.verifyHead(ctx) }()
 	err := s.catchUpWithStore(ctx)
 	err = cmp.Or(err, <-verified)
 	if err == nil {
-		s.confirmed.Advance(asked)
-		s.probes.delays.Observe(time.Since(asked))
+		s.confirmed.Advance(probedAt)
+		s.probes.delays.Observe(time.Since(probedAt))
 	}
 	return err
 }
@@ -136,9 +139,9 @@ func (s *Server) catchUpWithStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	told := time.Now()
+	syncedAt := time.Now()
 	err = s.replica.Wait(ctx, rev)
-	s.probes.lag.Store(int64(time.Since(told)))
+	s.probes.lag.Store(int64(time.Since(syncedAt)))
 	return err
 }
 

@@ -12,48 +12,47 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// Relay lets one of the servers that share a store write for all of them, which is
-// faster than taking turns. What can be relied on is the same without.
+// Relay lets one of the servers that share a store, the writer, commit the writes of all. That is faster than taking
+// turns. The guarantees are the same without it.
 type Relay struct {
-	// Listener is where this server takes the writes of others. Close closes it.
+	// Listener accepts the writes that other servers forward to this one. Close closes it.
 	Listener net.Listener
 	// Address, host:port, is where the others reach it. Default: the Listener's.
 	Address string
-	// Dial connects to another one's Address. Default: over TCP.
+	// Dial connects to another server's Address. Default: over TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Leads, if set, says that this server is nearer to the store than the others, such
-	// as beside its leader: then it is the one that writes. It must be quick.
+	// Leads, if set, reports whether this server is closer to the store than the others, for example because it runs
+	// beside etcd's leader. It then becomes the writer. Leads must return quickly.
 	Leads func() bool
 }
 
-// members returns the credentials that come with the listener of a member's peer port, or nil.
-func (s *Server) members() *relay.Members {
+// relayMembers returns the credentials that come with the listener of a member's peer port, or nil.
+func (s *Server) relayMembers() *relay.Members {
 	if s.cfg.Relay == nil {
 		return nil
 	}
 	return relay.MembersOf(s.cfg.Relay.Listener)
 }
 
-// Writer says who writes.
+// Writer describes which server commits the writes.
 type Writer struct {
-	// Here says that this server does, for itself and, with a Relay, for others.
+	// Here means that this server is the writer, for itself and, with a Relay, for the others.
 	Here bool
-	// Address is the Relay.Address of whoever writes for all; empty: nobody does.
+	// Address is the writer's Relay.Address. It is empty if no server writes for the others.
 	Address string
-	// Forwarded are the writes of this server that another one did, Relayed those of
-	// others that this one did, since it was started.
+	// Forwarded counts the writes that this server has handed to another one since its start. Relayed counts those that
+	// it has committed for others.
 	Forwarded, Relayed uint64
 }
 
-// Writer says who writes at the moment.
+// Writer returns which server commits the writes at the moment.
 func (s *Server) Writer() Writer {
 	h, here := s.committer.Head()
 	counts := s.committer.Stats()
 	return Writer{Here: here, Address: h.Writer.Address, Forwarded: counts.Forwarded, Relayed: counts.Relayed}
 }
 
-// storeSecret stores the secret by which servers know each other, unless there is
-// one.
+// storeSecret stores the secret with which the servers authenticate each other, unless there already is one.
 func (s *Server) storeSecret(ctx context.Context) error {
 	if s.cfg.Relay == nil {
 		return nil
@@ -70,12 +69,11 @@ func (s *Server) storeSecret(ctx context.Context) error {
 	return err
 }
 
-// announceInterval is the time between two signs of life to who writes for all.
+// announceInterval is the time between two heartbeats to the writer.
 const announceInterval = 3 * time.Second
 
-// stayConnected keeps this server connected to the one that writes for all, and tells that one that
-// this one serves, also while no client writes, until Close. Where that cannot be had, it is tried
-// again ever later.
+// stayConnected keeps this server connected to the writer, and notifies the writer that this server is serving, even
+// while no client writes. After a failure it retries with exponential backoff. It runs until Close.
 func (s *Server) stayConnected() {
 	pause := announceInterval
 	for wait(s.ctx, pause) {
@@ -84,6 +82,6 @@ func (s *Server) stayConnected() {
 			continue
 		}
 		pause = min(2*pause, time.Minute)
-		_ = s.committer.AppendNoOp(s.ctx) // or the next time
+		_ = s.committer.AppendNoOp(s.ctx) // the next round retries
 	}
 }

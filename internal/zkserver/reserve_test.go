@@ -30,7 +30,7 @@ func (p *process) resumption() proto.ConnectRequest {
 }
 
 // A server can resume its session at any member, beyond every connection limit. No other client can.
-func TestReserve(t *testing.T) {
+func TestReserveAdmitsOnlyServersBeyondTheLimits(t *testing.T) {
 	for name, limit := range map[string]func(*Config){
 		"from one address": func(c *Config) { c.MaxClientCnxns = 5 },
 		"in all":           func(c *Config) { c.MaxCnxns = 5 },

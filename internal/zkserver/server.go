@@ -89,9 +89,8 @@ type Server struct {
 	running sync.WaitGroup
 }
 
-// New makes the tree in the store if there is none, loads it, and starts to
-// follow it. ctx bounds that start only. The Server serves when Serve or Dial
-// bring clients.
+// New creates the tree in the store if there is none, loads it, and starts to follow its changes. ctx bounds only the
+// start. Clients connect through Serve or Dial.
 func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -137,33 +136,34 @@ func New(ctx context.Context, c Config, st store.Store) (*Server, error) {
 	return s, nil
 }
 
-// restoredFloor returns where zxids continue after a restore: a day later. If they are ahead of the clock, it adds up
-// to an hour. The lost writes may include the jump for an earlier restore, and if this one landed on their zxids, no
-// server could tell the two apart.
+// restoredFloor returns the zxid from which to continue after a restore: a day's worth of zxids later. If the zxids are
+// already ahead of the clock, it adds up to another hour's worth. The reason is that the lost writes may include the
+// jump of an earlier restore. If both jumps led to the same zxids, no server could distinguish the two histories.
 func restoredFloor(last znode.Zxid, now time.Time) znode.Zxid {
 	next := replica.NextZxid(last, now)
 	if next > replica.NextZxid(0, now.Add(time.Minute)) {
 		next += znode.Zxid(now.Unix()%3600) << replica.ZxidTimeShift
 	}
-	return next + aDay
+	return next + zxidsPerDay
 }
 
-// onApplied is the replica's hook.
+// onApplied is the replica's hook for each transaction that it has applied.
 func (s *Server) onApplied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	s.observers.hooks.Try(func() { s.authors.applied(zxid, t) })
 	s.history.Applied(zxid, t, numbers)
 }
 
-// onReplaced is the replica's hook.
+// onReplaced is the replica's hook for a tree that was loaded again as a whole.
 func (s *Server) onReplaced(v *replica.View) {
-	s.authors.begin(v)
-	s.history.Replaced(time.Now().Add(-s.probes.sinceAnswer())) // until then the tree was as the store had it
+	s.authors.reset(v)
+	s.history.Replaced(time.Now().Add(-s.probes.sinceAnswer())) // the old tree was current until then
 }
 
-// start takes part in the quorum. Clients are not served yet if the store has no room, or the tree is a copy.
+// start registers the server with the others, and starts its goroutines. Clients are not served yet if the store is
+// full, or the tree is a copy of a ZooKeeper's.
 func (s *Server) start(ctx context.Context) error {
-	s.replica.View(s.authors.begin)
-	s.renewFeed(allDepartures)
+	s.replica.View(s.authors.reset)
+	s.republishDepartures(allDepartures)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	err := s.sessions.Register(ctx)
 	s.run()
@@ -174,7 +174,7 @@ func (s *Server) start(ctx context.Context) error {
 	case err == nil && s.replica.Source() != nil:
 		s.step(serving.Left)
 		return nil
-	case err == nil && s.replica.Zxid() < s.cfg.ZxidFloor: // clients that have seen more come at once
+	case err == nil && s.replica.Zxid() < s.cfg.ZxidFloor: // clients with later zxids may come at once
 		err = s.committer.AppendNoOp(ctx)
 	}
 	if err == nil {
@@ -183,17 +183,17 @@ func (s *Server) start(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}
-	// Loading may have taken long. If the store does not confirm the tree, Health says so.
+	// Loading may have taken long. If the store does not confirm that the tree is current, Health reports it.
 	ctx, cancel := context.WithTimeout(ctx, s.limits.Silence)
 	defer cancel()
 	_ = s.confirmed.Await(ctx, time.Now().Add(-s.limits.Stale/2))
 	return nil
 }
 
-// run starts what goes on until Close.
+// run starts the goroutines that run until Close.
 func (s *Server) run() {
 	loops := []func(){
-		s.follow,
+		s.followStore,
 		s.monitorStore,
 		s.watchdog,
 		func() { s.outages.heartbeat(s.ctx) },
@@ -217,49 +217,48 @@ func (s *Server) run() {
 	s.running.Go(func() { s.observers.history.Run(s.ctx, func(ctx context.Context) { _ = s.history.Run(ctx) }) })
 }
 
-// aDay is by how much zxids are raised for a clock that may have been wrong.
-const aDay = replica.ZxidsPerDay
+// zxidsPerDay is how far zxids jump after a restore, in case the clock was wrong.
+const zxidsPerDay = replica.ZxidsPerDay
 
-// Health returns nil while clients are served, else why they are not. They may still be connected, and
-// waiting for their answers.
+// Health returns nil while clients are served, and otherwise the reason why they are not. They may still be connected,
+// and waiting for their answers.
 func (s *Server) Health() error { return s.duties().Health }
 
-// Founded reports whether New found nothing in the store and made an empty tree.
+// Founded reports whether New bootstrapped the quorum: it found nothing in the store, and created an empty tree.
 func (s *Server) Founded() bool { return s.bootstrapped }
 
 // Zxid returns the last zxid. A caller that keeps it may give it to the next
 // Server as Config.ZxidFloor.
 func (s *Server) Zxid() znode.Zxid { return s.replica.Zxid() }
 
-// onBatch hears of a batch that was committed and answered.
+// onBatch is called for each batch that was committed and answered.
 func (s *Server) onBatch(b commit.Committed) {
 	s.batchSizes.Observe(int64(b.Writes))
 	s.observers.hooks.Try(func() { s.spans.batch(b) })
 }
 
-// Collector returns the server's metrics: those of ZooKeeper's exporter that mean
-// something here, and hquorum_.
+// Collector returns the server's metrics: those of ZooKeeper's Prometheus exporter that apply here, and its own, whose
+// names begin with hquorum_.
 func (s *Server) Collector() prometheus.Collector { return admin.Collector(s.words.Public()) }
 
-// Admin returns a handler of HTTP that tells how the server is. It changes nothing:
+// Admin returns an HTTP handler that reports on the server. It changes nothing:
 //
 //	GET  /healthz             200 as long as the process lives, with the text of /readyz
 //	GET  /readyz              200 while clients are served, else 503 and why not
 //	     …?verbose            the same in JSON, check by check
 //	GET  /metrics             Prometheus
-//	GET  /commands            the commands there are
+//	GET  /commands            the list of commands
 //	GET  /commands/<command>  what ZooKeeper's AdminServer answers, in its JSON
 //
 // A command that would change something is answered with 403, another method than GET with 405, and
 // a command that does not exist with 404, all in ZooKeeper's JSON with a sentence in "error".
 //
 // The handler has no login, so it names only znodes that a client without a login can list. It shows the clients'
-// addresses, and believes no header about where a request comes from.
+// addresses, and trusts no header that names the origin of a request.
 func (s *Server) Admin() http.Handler { return admin.Handler(s.words.Public()) }
 
-// Close closes all connections as they are and ends everything that New started. It does
-// not wait for the store's answers. Sessions live on in the store as long as their timeouts.
-// The store stays open.
+// Close closes all connections at once, and stops everything that New started. It does not wait for the store's
+// answers. Sessions live on in the store until they time out. The store stays open.
 func (s *Server) Close() error {
 	s.listeners.stop()
 	s.step(serving.Close)

@@ -188,7 +188,7 @@ func TestZxidsNeverGoBack(t *testing.T) {
 			{"plain restart", Config{}, 10 * aSecond},
 			{"a floor that is known", Config{ZxidFloor: last}, 10 * aSecond},
 			{"a floor beyond", Config{ZxidFloor: last + 1<<40}, 1<<40 + 70*aSecond},
-			{"said to be restored", Config{Restored: true}, aDay + 70*aSecond},
+			{"said to be restored", Config{Restored: true}, zxidsPerDay + 70*aSecond},
 			{"plain restart after that", Config{}, 61 * aSecond},
 		} {
 			s := open(t, test.cfg, server.Open("/x/", nil))
@@ -196,7 +196,7 @@ func TestZxidsNeverGoBack(t *testing.T) {
 			if made <= last || made <= test.cfg.ZxidFloor || made-last > test.most {
 				t.Errorf("%s: zxid %d after %d", test.name, made, last)
 			}
-			if test.cfg.Restored && made-last < aDay {
+			if test.cfg.Restored && made-last < zxidsPerDay {
 				t.Errorf("%s: zxids went from %d to %d", test.name, last, made)
 			}
 			last = made

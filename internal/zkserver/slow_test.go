@@ -132,7 +132,7 @@ func TestSlowImport(t *testing.T) {
 }
 
 // A writer that makes no progress is replaced within about two seconds, unless a write may take longer on these disks.
-func TestPatienceWithWriterFollowsDisk(t *testing.T) {
+func TestWriterTimeoutFollowsDiskSpeed(t *testing.T) {
 	for flush, want := range map[time.Duration]time.Duration{
 		time.Millisecond: 2 * time.Second, time.Second: 4 * time.Second, time.Hour: 6 * time.Second,
 	} {
@@ -155,7 +155,7 @@ func TestPatienceWithWriterFollowsDisk(t *testing.T) {
 }
 
 // Clients and their requests outlast a silence that slow disks explain, but none that a fast or hung disk does not.
-func TestPatienceWithStoreFollowsDisk(t *testing.T) {
+func TestStoreTimeoutFollowsDiskSpeed(t *testing.T) {
 	const s = time.Second
 	for _, tc := range []struct {
 		flush, silence time.Duration

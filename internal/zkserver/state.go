@@ -9,6 +9,10 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/serving"
 )
 
+// This file decides whether clients are served. step collects the facts, lets package serving compute the next state,
+// and suspends or resumes the components accordingly. The probes call it with their outcomes, and the watchdog calls it
+// on a timer.
+
 // servingState holds the server's serving.State, and those of its inputs that no other component owns.
 type servingState struct {
 	// mu serializes Server.step, so that the components always follow the latest state. Readers do not take it.
@@ -17,13 +21,14 @@ type servingState struct {
 	current atomic.Pointer[serving.State]
 	// unleased is serving.Facts.Unleased in nanoseconds. Only the watchdog writes it.
 	unleased atomic.Int64
-	withheld health // see Server.Withhold
-	aside    health // see Server.StepAside
+	withheld atomicError // see Server.Withhold
+	aside    atomicError // see Server.StepAside
 }
 
 func (st *servingState) mode() serving.Mode { return st.current.Load().Mode }
 
-// facts takes no lock that is held during I/O, so it works even if the rest of the server hangs.
+// facts collects the inputs of the next decision. It takes no lock that is held during I/O, so it works even if the
+// rest of the server hangs.
 func (s *Server) facts() serving.Facts {
 	return serving.Facts{
 		Tick:        s.cfg.TickTime,
@@ -59,13 +64,13 @@ func (s *Server) step(e serving.Event) {
 		s.sessions.Refresh() // before they age again
 	}
 	s.state.current.Store(&next)
-	s.perform(next.Duties(f))
+	s.applyDuties(next.Duties(f))
 	s.state.mu.Unlock()
 	s.logStep(old, next, f) // last, because the log may be on the disk that hangs
 }
 
-// perform brings the parts in line with their duties. Repeating it changes nothing.
-func (s *Server) perform(d serving.Duties) {
+// applyDuties suspends or resumes the components as d requires. It is idempotent.
+func (s *Server) applyDuties(d serving.Duties) {
 	if d.Relays {
 		s.relay.Resume()
 	} else {
@@ -116,17 +121,17 @@ func (s *Server) Delays() (process, store time.Duration) {
 	return s.outages.pauses.Total(), max(s.probes.delays.Total(), min(s.probes.silence(), s.limits.Stale))
 }
 
-// health holds an error, or nil, without a lock.
-type health struct{ err atomic.Pointer[error] }
+// atomicError holds an error or nil. It is safe for concurrent use, and takes no lock.
+type atomicError struct{ err atomic.Pointer[error] }
 
-func (h *health) get() error {
+func (h *atomicError) get() error {
 	if err := h.err.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-func (h *health) set(err error) {
+func (h *atomicError) set(err error) {
 	if err == nil {
 		h.err.Store(nil)
 		return
@@ -134,7 +139,7 @@ func (h *health) set(err error) {
 	h.err.Store(&err)
 }
 
-// every does something again and again, while clients are served, until Close.
+// every calls do at the interval until Close. It skips the calls while clients are not served.
 func (s *Server) every(interval time.Duration, do func()) {
 	for wait(s.ctx, interval) {
 		if s.Health() == nil {
@@ -143,8 +148,8 @@ func (s *Server) every(interval time.Duration, do func()) {
 	}
 }
 
-// retryPause waits for a second, and while the store is out of reach, between two attempts at
-// what can be done later; false: the server is closed.
+// retryPause waits between two attempts at work that is not urgent: for a second, and then for as long as the server is
+// suspended. It returns false if the server is closed.
 func (s *Server) retryPause() bool {
 	for wait(s.ctx, time.Second) {
 		if s.Suspended() == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestAdvertisedIsAdmitted compares what a server says with what a client gets, under each combination of troubles.
+// TestAdvertisedIsAdmitted compares what a server reports with what a client gets, under each combination of faults.
 func TestAdvertisedIsAdmitted(t *testing.T) {
 	why := errors.New("a cause")
 	troubles := []func(*Server, *memstore.Server){
@@ -204,12 +204,13 @@ func TestSilentSessionEndsOnAServerThatStandsAside(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var slow atomic.Bool
-			s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(memstore.Call) (f memstore.Fault) {
-				if slow.Load() && c.delay > 0 { // the store answers only at multiples of the delay
-					f.Before = time.Until(time.Now().Add(c.delay - 1).Truncate(c.delay))
-				}
-				return f
-			}))
+			s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/",
+				func(memstore.Call) (f memstore.Fault) {
+					if slow.Load() && c.delay > 0 { // the store answers only at multiples of the delay
+						f.Before = time.Until(time.Now().Add(c.delay - 1).Truncate(c.delay))
+					}
+					return f
+				}))
 			defer s.Close()
 			stay(holder(t, s, timeout), 10*time.Second)
 			slow.Store(true)

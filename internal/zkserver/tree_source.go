@@ -78,7 +78,7 @@ func (s *Server) FollowTree(ctx context.Context, scope TreeScope, sink TreeSink)
 	defer s.replica.View(func(*replica.View) { s.followers.remove(f) })
 	for {
 		sink.Reset()
-		s.replica.View(func(*replica.View) { f.forget() })
+		s.replica.View(func(*replica.View) { f.reset() })
 		if err := s.tellTree(ctx, f, sink); err != nil {
 			return err
 		}
@@ -123,9 +123,9 @@ func (s *Server) tellTree(ctx context.Context, f *treeFollower, sink TreeSink) e
 func (s *Server) tellChanges(f *treeFollower, sink TreeSink) bool {
 	var steps []treeStep
 	var zxid znode.Zxid
-	whole, first := false, f.fresh
+	whole, first := false, f.justWalked
 	s.replica.View(func(v *replica.View) {
-		events, over := f.take()
+		events, over := f.takeEvents()
 		if whole = over; !whole {
 			steps, zxid = f.steps(v, events), v.Zxid()
 		}
@@ -192,7 +192,7 @@ func (t *treeFollowers) retell() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, f := range t.all {
-		f.retell()
+		f.requestFullTree()
 	}
 }
 

@@ -11,43 +11,47 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// treeFollower is one call of FollowTree.
+// This file holds the state behind Server.FollowTree. The replica's hooks put events into a bounded queue, and
+// FollowTree's goroutine turns them into calls of the sink. If the queue overflows, the sink gets the whole tree again.
+
+// treeFollower is the state of one call of FollowTree.
 type treeFollower struct {
 	scope TreeScope
-	wake  chan struct{} // holds a token if there is something in the queue; 1
+	wake  chan struct{} // capacity 1; signals that there is something to send
 
-	mu    sync.Mutex
-	queue []treeEvent // at most treeQueue
-	spare []treeEvent // the last queue, to be used again
-	over  bool        // more happened than the queue could take
-	// changed has the znodes whose data changed while the queue was half full. Each is there once, however busy it is.
+	mu         sync.Mutex  // guards queue, spare, overflowed and changed
+	queue      []treeEvent // at most treeQueue
+	spare      []treeEvent // the last queue, to be used again
+	overflowed bool        // the whole tree must be sent again; queue and changed are empty meanwhile
+	// changed holds the znodes whose data changed while the queue was at least half full. It has one entry for each,
+	// however often the znode changes.
 	changed map[znode.Path]bool // at most treeChanged
 
-	// chosen are the znodes that are followed with all below them, where the scope has no roots. FollowTree's goroutine
-	// changes it under the replica's read lock; event holds the write lock.
+	// chosen holds the roots of the subtrees that are followed, if the scope names no Roots. FollowTree's goroutine
+	// changes it under the replica's read lock, and event reads it under the write lock.
 	chosen map[znode.Path]bool
-	// fresh says that the tree was told, and its changes meanwhile were not. It is that goroutine's.
-	fresh bool
+	// justWalked means that the sink has got the whole tree, but not yet the changes made during that walk. Only
+	// FollowTree's goroutine uses it.
+	justWalked bool
 }
 
-// treeEvent is what happened to a znode, or why it is gone.
+// treeEvent is a change to a znode, or its departure.
 type treeEvent struct {
 	typ       znode.EventType
 	path      znode.Path
 	zxid      znode.Zxid
-	departure *Departure // nil: typ has happened
+	departure *Departure // nil for a change, which typ describes
 }
 
-// treeStep is what the sink is told: a znode, that it is gone, or why.
+// treeStep is one call of the sink: a Put, a Delete or a Departed.
 type treeStep struct {
 	path      znode.Path
-	node      *tree.Node // nil: gone
+	node      *tree.Node // nil for a Delete or a Departed
 	zxid      znode.Zxid // of the deletion
-	departure *Departure // nil: it is one of the others
+	departure *Departure // set for a Departed
 }
 
-// event notes what happened, or that it was too much, unless the sink will not hear of it anyway. It is
-// O(1) but for the number of roots.
+// event queues e if it may matter to the sink. Its cost does not depend on the size of the tree.
 func (f *treeFollower) event(e treeEvent) {
 	if f.follows(e.path) || f.mayChoose(e) {
 		f.enqueue(e)
@@ -58,7 +62,7 @@ func (f *treeFollower) enqueue(e treeEvent) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.over:
+	case f.overflowed:
 		return
 	case e.typ == znode.EventDataChanged && len(f.queue) >= treeQueue/2 && len(f.changed) < treeChanged:
 		if f.changed == nil {
@@ -66,89 +70,89 @@ func (f *treeFollower) enqueue(e treeEvent) {
 		}
 		f.changed[e.path] = true
 	case len(f.queue) == treeQueue:
-		f.over, f.queue, f.changed = true, nil, nil
+		f.overflowed, f.queue, f.changed = true, nil, nil
 	default:
 		f.queue = append(f.queue, e)
 	}
-	f.rouse()
+	f.wakeUp()
 }
 
 // mayChoose reports whether e can cause a znode to be chosen. Only names decide that, not data.
 func (f *treeFollower) mayChoose(e treeEvent) bool {
-	return e.typ != znode.EventDataChanged && f.concerns(e.path) && (decides(e.path) || f.marks(e.path))
+	return e.typ != znode.EventDataChanged && f.mayBeInScope(e.path) && (affectsChoose(e.path) || f.isMark(e.path))
 }
 
-// retell has the whole tree be told again.
-func (f *treeFollower) retell() {
+// requestFullTree discards the queue, and makes FollowTree send the whole tree again.
+func (f *treeFollower) requestFullTree() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.over, f.queue, f.changed = true, nil, nil
-	f.rouse()
+	f.overflowed, f.queue, f.changed = true, nil, nil
+	f.wakeUp()
 }
 
-func (f *treeFollower) rouse() {
+func (f *treeFollower) wakeUp() {
 	select {
 	case f.wake <- struct{}{}:
-	default: // it is awake
+	default: // a wake-up is pending
 	}
 }
 
-// concerns reports whether p can be in the scope.
-func (f *treeFollower) concerns(p znode.Path) bool {
+// mayBeInScope reports whether p can be in the scope.
+func (f *treeFollower) mayBeInScope(p znode.Path) bool {
 	if len(f.scope.Roots) == 0 {
-		return p != znode.Root && !below(p, znode.ZooKeeper)
+		return p != znode.Root && !isAtOrBelow(p, znode.ZooKeeper)
 	}
 	for _, r := range f.scope.Roots {
-		if below(p, r) {
+		if isAtOrBelow(p, r) {
 			return true
 		}
 	}
 	return false
 }
 
-// below reports whether p is r or below it.
-func below(p, r znode.Path) bool {
+// isAtOrBelow reports whether p is r or below it.
+func isAtOrBelow(p, r znode.Path) bool {
 	rest, ok := strings.CutPrefix(string(p), string(r))
 	return ok && (rest == "" || rest[0] == '/' || r == znode.Root)
 }
 
-// topOf returns the child of / that p, which is not /, is or is below.
-func topOf(p znode.Path) znode.Path {
+// topLevelOf returns the first component of p as a path, such as /a for /a/b/c. p must not be /.
+func topLevelOf(p znode.Path) znode.Path {
 	if i := strings.IndexByte(string(p[1:]), '/'); i >= 0 {
 		return p[:i+1]
 	}
 	return p
 }
 
-// decides reports whether p, which is not /, bears on what TreeScope.Choose says: it is a child of /, or a
-// child of one.
-func decides(p znode.Path) bool { return len(p.Parent()) <= len(topOf(p)) }
+// affectsChoose reports whether p can affect the result of TreeScope.Choose, because it is a child or a grandchild of
+// /. p must not be /.
+func affectsChoose(p znode.Path) bool { return len(p.Parent()) <= len(topLevelOf(p)) }
 
-// marks reports whether p has its parent chosen by TreeScope.Marks.
-func (f *treeFollower) marks(p znode.Path) bool { return slices.Contains(f.scope.Marks, p.Name()) }
+// isMark reports whether the name of p is in TreeScope.Marks, so that its parent is followed.
+func (f *treeFollower) isMark(p znode.Path) bool { return slices.Contains(f.scope.Marks, p.Name()) }
 
-// take empties the queue. The result is valid until the next call.
-func (f *treeFollower) take() (events []treeEvent, over bool) {
+// takeEvents empties the queue. The result is valid until the next call.
+func (f *treeFollower) takeEvents() (events []treeEvent, overflowed bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	events, over = f.queue, f.over
-	f.queue, f.spare, f.over = f.spare[:0], events, false
+	events, overflowed = f.queue, f.overflowed
+	f.queue, f.spare, f.overflowed = f.spare[:0], events, false
 	for p := range f.changed {
 		events = append(events, treeEvent{typ: znode.EventDataChanged, path: p})
 	}
 	f.changed = nil
-	return events, over
+	return events, overflowed
 }
 
-// forget empties the queue: the whole tree will be told. The caller holds the replica's read lock.
-func (f *treeFollower) forget() {
+// reset empties the queue before the whole tree is sent. The caller holds the replica's read lock.
+func (f *treeFollower) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.queue, f.changed, f.over = f.queue[:0], nil, false
-	f.chosen, f.fresh = map[znode.Path]bool{}, true
+	f.queue, f.changed, f.overflowed = f.queue[:0], nil, false
+	f.chosen, f.justWalked = map[znode.Path]bool{}, true
 }
 
-// roots returns what the sink is to be told with all that is below.
+// roots returns the roots of the subtrees to send to the sink.
 func (f *treeFollower) roots(r *replica.Replica) []znode.Path {
 	if len(f.scope.Roots) > 0 {
 		return f.scope.Roots
@@ -175,21 +179,21 @@ func (f *treeFollower) roots(r *replica.Replica) []znode.Path {
 	return roots
 }
 
-// choose reports whether p is to be followed from now on, and remembers it.
+// choose adds p to the followed subtrees if the scope selects it, and reports whether it did.
 func (f *treeFollower) choose(v *replica.View, p znode.Path) bool {
-	if !f.concerns(p) || f.follows(p) || v.Node(p) == nil {
+	if !f.mayBeInScope(p) || f.follows(p) || v.Node(p) == nil {
 		return false
 	}
 	has := func(name string) bool { return v.Node(p.Child(name)) != nil }
-	if slices.ContainsFunc(f.scope.Marks, has) || p == topOf(p) && f.scope.Choose != nil && f.scope.Choose(has) {
+	if slices.ContainsFunc(f.scope.Marks, has) || p == topLevelOf(p) && f.scope.Choose != nil && f.scope.Choose(has) {
 		f.chosen[p] = true
 	}
 	return f.chosen[p]
 }
 
-// follows reports whether the sink is told of p.
+// follows reports whether p is in one of the followed subtrees.
 func (f *treeFollower) follows(p znode.Path) bool {
-	if concerned := f.concerns(p); !concerned || len(f.scope.Roots) > 0 {
+	if concerned := f.mayBeInScope(p); !concerned || len(f.scope.Roots) > 0 {
 		return concerned
 	}
 	for ; p != znode.Root && len(f.chosen) > 0; p = p.Parent() {
@@ -217,66 +221,66 @@ func (f *treeFollower) deletedDuringWalk(v *replica.View, events []treeEvent) ma
 	return gone
 }
 
-// steps makes of what happened what the sink is told: what went, in the order in which it did, and
-// then the present state of all that was touched and is there, parents before children.
+// steps turns events into calls of the sink. The deletions come first, in their original order. The current state of
+// every affected znode that still exists follows, parents before children.
 func (f *treeFollower) steps(v *replica.View, events []treeEvent) []treeStep {
 	var steps []treeStep
-	past := func(of func(znode.Path) bool) {
+	addPastDepartures := func(of func(znode.Path) bool) {
 		for _, d := range departures(v, of) {
 			steps = append(steps, treeStep{path: d.Path, departure: &d})
 		}
 	}
 	touched := map[znode.Path]bool{}
-	if f.fresh {
-		past(f.follows)
+	if f.justWalked {
+		addPastDepartures(f.follows)
 		gone := f.deletedDuringWalk(v, events)
 		for _, p := range slices.Backward(slices.Sorted(maps.Keys(gone))) {
 			steps = append(steps, treeStep{path: p, zxid: gone[p]})
 			touched[p] = true
 		}
 	}
-	untold := map[znode.Path]bool{} // the sink does not know of them, and need not hear that they go
-	open := map[znode.Path]bool{}   // znodes that are not followed, to be looked at
+	unreported := map[znode.Path]bool{} // unknown to the sink, so their deletions are not reported
+	candidates := map[znode.Path]bool{} // not followed yet, but may have to be
 	for _, e := range events {
 		switch {
 		case e.departure != nil:
-			if !f.fresh && f.follows(e.path) { // else it is, or will be, among the past ones
+			if !f.justWalked && f.follows(e.path) { // otherwise addPastDepartures covers it
 				steps = append(steps, treeStep{path: e.path, departure: e.departure})
 			}
 			continue
 		case !f.follows(e.path):
-			if open[topOf(e.path)] = true; f.marks(e.path) {
-				open[e.path.Parent()] = true
+			if candidates[topLevelOf(e.path)] = true; f.isMark(e.path) {
+				candidates[e.path.Parent()] = true
 			}
 			continue
 		}
-		if e.typ == znode.EventDeleted && !untold[e.path] && !f.fresh {
+		if e.typ == znode.EventDeleted && !unreported[e.path] && !f.justWalked {
 			steps = append(steps, treeStep{path: e.path, zxid: e.zxid})
 		}
 		if e.typ == znode.EventCreated || e.typ == znode.EventDeleted {
-			untold[e.path] = true
-			touched[e.path.Parent()] = true // it has one child more, or less
+			unreported[e.path] = true
+			touched[e.path.Parent()] = true // its number of children has changed
 		}
 		touched[e.path] = true
 		if e.typ == znode.EventDeleted && f.chosen[e.path] {
 			delete(f.chosen, e.path)
-			open[e.path] = true
+			candidates[e.path] = true
 		}
 	}
-	f.fresh = false
+	f.justWalked = false
 	for _, p := range slices.Sorted(maps.Keys(touched)) {
 		if n := v.Node(p); n != nil && f.follows(p) {
 			steps = append(steps, treeStep{path: p, node: n})
 		}
 	}
-	for _, top := range slices.Sorted(maps.Keys(open)) {
+	for _, top := range slices.Sorted(maps.Keys(candidates)) {
 		if !f.choose(v, top) {
 			continue
 		}
 		for p, n := range replica.NewWalk(top).Next(v, v.NodeCount()) {
 			steps = append(steps, treeStep{path: p, node: n})
 		}
-		past(func(p znode.Path) bool { return below(p, top) })
+		addPastDepartures(func(p znode.Path) bool { return isAtOrBelow(p, top) })
 	}
 	return steps
 }

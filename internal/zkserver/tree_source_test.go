@@ -26,7 +26,7 @@ func TestEventsCostNobody(t *testing.T) {
 	elsewhere := &treeFollower{scope: TreeScope{Roots: []znode.Path{"/other", "/hbase2", "/hbase/master/x"}}, wake: make(chan struct{}, 1)}
 	followers.add(elsewhere)
 	expect("elsewhere")
-	if events, over := elsewhere.take(); len(events) > 0 || over {
+	if events, over := elsewhere.takeEvents(); len(events) > 0 || over {
 		t.Errorf("%v was noted", events)
 	}
 	slow := &treeFollower{scope: TreeScope{Roots: []znode.Path{"/hbase"}}, wake: make(chan struct{}, 1)}
@@ -35,16 +35,16 @@ func TestEventsCostNobody(t *testing.T) {
 		fire()
 	}
 	expect("overwhelmed")
-	if events, over := slow.take(); len(events) > 0 || !over {
+	if events, over := slow.takeEvents(); len(events) > 0 || !over {
 		t.Errorf("%d events kept, overwhelmed: %v", len(events), over)
 	}
 	fire()
-	if events, over := slow.take(); len(events) != 3 || over {
+	if events, over := slow.takeEvents(); len(events) != 3 || over {
 		t.Errorf("%v afterwards, overwhelmed: %v", events, over)
 	}
 	followers.remove(slow)
 	fire()
-	if events, _ := slow.take(); len(events) != 0 {
+	if events, _ := slow.takeEvents(); len(events) != 0 {
 		t.Errorf("%v although it left", events)
 	}
 }
@@ -56,7 +56,7 @@ func TestNewDataOverwhelmsOnlyOnVeryManyZnodes(t *testing.T) {
 			f.event(treeEvent{typ: znode.EventDataChanged, path: znode.Path(fmt.Sprint("/hbase/", i%znodes))})
 		}
 		f.event(treeEvent{typ: znode.EventCreated, path: "/hbase/new"})
-		events, over := f.take()
+		events, over := f.takeEvents()
 		told := map[znode.Path]bool{}
 		for _, e := range events {
 			told[e.path] = true
@@ -65,7 +65,7 @@ func TestNewDataOverwhelmsOnlyOnVeryManyZnodes(t *testing.T) {
 			t.Errorf("%d busy znodes and a new one: %d are told, overwhelmed = %v; want all, or overwhelmed = %v",
 				znodes, len(told), over, wantOver)
 		}
-		if events, over := f.take(); len(events) > 0 || over {
+		if events, over := f.takeEvents(); len(events) > 0 || over {
 			t.Errorf("the next take = %d events, %v; want none, false", len(events), over)
 		}
 	}
@@ -79,7 +79,7 @@ func TestOtherProgramsWakeNobody(t *testing.T) {
 	} {
 		f := &treeFollower{chosen: map[znode.Path]bool{"/hbase": true}, wake: make(chan struct{}, 1)}
 		f.event(treeEvent{typ: znode.EventCreated, path: path})
-		if events, _ := f.take(); len(events) > 0 != want || len(f.wake) > 0 != want {
+		if events, _ := f.takeEvents(); len(events) > 0 != want || len(f.wake) > 0 != want {
 			t.Errorf("%s: %d events, woken %d times", path, len(events), len(f.wake))
 		}
 	}
@@ -99,7 +99,7 @@ func BenchmarkFollowedEvent(b *testing.B) {
 	for i := 0; b.Loop(); i++ {
 		followers.event(treeEvent{typ: znode.EventDataChanged, path: paths[i%len(paths)], zxid: 7})
 		if i%1024 == 0 {
-			f.take()
+			f.takeEvents()
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (w *Words) expirations() object {
 	}
 	hidden := 0
 	for _, o := range w.source.Ephemerals() {
-		owners = append(owners, member{strconv.FormatInt(int64(o.Session), 10), paths(w.listed(o.Paths, &hidden))})
+		owners = append(owners, member{strconv.FormatInt(int64(o.Session), 10), paths(w.visiblePaths(o.Paths, &hidden))})
 	}
 	all := object{{"expiry_time_to_session_ids", expiries}, {"session_id_to_ephemeral_paths", owners}}
 	return withHidden(all, hidden)
@@ -165,7 +165,7 @@ func (w *Words) leader() object {
 
 // monitor is the same as mntr.
 func (w *Words) monitor() object {
-	if _, is := w.source.(waiting); is { // there are no figures yet
+	if _, is := w.source.(startingSource); is { // there are no figures yet
 		return object{{"error", commandNotServing}}
 	}
 	o := object{{"version", w.version()}, {"server_state", w.mode()}}
@@ -187,7 +187,7 @@ func (w *Words) watchSummary() object {
 func (w *Words) watchesBySession() object {
 	o, hidden := object{}, 0
 	w.source.Watches().BySession(func(id znode.SessionID, watched []znode.Path) {
-		o = append(o, member{strconv.FormatInt(int64(id), 10), paths(w.listed(watched, &hidden))})
+		o = append(o, member{strconv.FormatInt(int64(id), 10), paths(w.visiblePaths(watched, &hidden))})
 	})
 	return withHidden(object{{"session_id_to_watched_paths", o}}, hidden)
 }

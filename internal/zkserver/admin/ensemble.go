@@ -2,7 +2,7 @@ package admin
 
 import "time"
 
-// Ensemble holds the figures that only the program around a server knows.
+// Ensemble holds the figures about the quorum, which only the program that embeds the server knows.
 type Ensemble struct {
 	// Voters is the number of servers that the quorum should have. Learners counts those that are up, and do not
 	// vote yet.

@@ -8,6 +8,8 @@ import (
 	"time"
 )
 
+// This file answers the health and readiness checks, and the four-letter words of a server that is still starting.
+
 // check is one condition that a server must meet to serve.
 type check struct {
 	name string
@@ -16,20 +18,20 @@ type check struct {
 	note string
 }
 
-// Await keeps a serving server from being ready for as long as condition returns an error.
+// Await adds a condition for readiness: the server is not ready while condition returns an error, even if it serves.
 func (w *Words) Await(condition func() error) { w.awaited.Store(&condition) }
 
-// Health reports whether clients are served normally, and returns a line that says so or explains why not. It
-// takes no lock, so it answers even if the rest of the server hangs.
+// Health reports whether clients are served normally, and returns one line of explanation. It takes no lock, so it
+// answers even if the rest of the server hangs.
 func (w *Words) Health() (ready bool, verdict string) {
-	serving, trouble := w.source.Serving(), w.source.Trouble()
+	serving, storageErr := w.source.Serving(), w.source.Trouble()
 	awaited := w.source.Aside()
 	if condition := w.awaited.Load(); condition != nil && serving == nil && awaited == nil {
 		awaited = (*condition)()
 	}
 	switch {
-	case trouble != nil:
-		verdict = "not taking writes: " + trouble.Error()
+	case storageErr != nil:
+		verdict = "not taking writes: " + storageErr.Error()
 	case serving != nil && w.source.ReadOnly():
 		verdict = "serving only read-only clients: " + serving.Error()
 	case serving != nil:
@@ -66,17 +68,17 @@ func (w *Words) warnings() string {
 
 // checks returns the conditions on which Health bases its verdict.
 func (w *Words) checks() []check {
-	serving, trouble, warnings, f := w.source.Serving(), w.source.Trouble(), w.warnings(), w.source.Figures()
-	note := func(err error, well string) string {
+	serving, storageErr, warnings, f := w.source.Serving(), w.source.Trouble(), w.warnings(), w.source.Figures()
+	note := func(err error, okNote string) string {
 		if err != nil {
 			return err.Error()
 		}
-		return well
+		return okNote
 	}
 	clients := cmp.Or(serving, w.source.Aside())
 	checks := []check{
 		{"clients", clients == nil, note(clients, "all are served")},
-		{"storage", trouble == nil, note(trouble, "no trouble is known")},
+		{"storage", storageErr == nil, note(storageErr, "no trouble is known")},
 		{"store", serving == nil, "answered " + f.Silence.Round(time.Millisecond).String() + " ago"},
 		{"replica", serving == nil, "took " + f.Lag.String() + " to show what the store had"},
 	}
@@ -100,32 +102,35 @@ func (w *Words) serveHealth(rw http.ResponseWriter, r *http.Request, status int)
 	for _, c := range w.checks() {
 		all = append(all, object{{"name", c.name}, {"ok", c.ok}, {"note", c.note}})
 	}
-	answer(rw, status, object{{"status", verdict}, {"mode", w.mode()}, {"version", w.source.Settings().Version}, {"checks", all}})
+	answer(rw, status, object{
+		{"status", verdict}, {"mode", w.mode()}, {"version", w.source.Settings().Version}, {"checks", all},
+	})
 }
 
-// Waiting returns the words of a server that has no tree yet. They are those of a server without a majority. The
-// handler answers below /commands.
+// Waiting returns the four-letter words of a server that has no tree yet. It answers like a server without a majority.
+// The handler serves the paths below /commands.
 func Waiting(version string, whitelist []string) (*Words, http.Handler) {
-	w := NewWords(waiting{version: version}, whitelist)
+	w := NewWords(startingSource{version: version}, whitelist)
 	return w, http.HandlerFunc(w.serveCommands)
 }
 
-// waiting is the Source of a server that has no tree yet. Words calls no other method while a server is away.
-type waiting struct {
+// startingSource is the Source of a server that has no tree yet. It implements only the methods that Words calls while
+// a server is not serving.
+type startingSource struct {
 	Source
 	version string
 }
 
-var errWaiting = errors.New("the server is starting")
+var errStarting = errors.New("the server is starting")
 
 // Serving implements Source.
-func (waiting) Serving() error { return errWaiting }
+func (startingSource) Serving() error { return errStarting }
 
 // ReadOnly implements Source.
-func (waiting) ReadOnly() bool { return false }
+func (startingSource) ReadOnly() bool { return false }
 
 // Figures implements Source.
-func (waiting) Figures() Figures { return Figures{} }
+func (startingSource) Figures() Figures { return Figures{} }
 
 // Settings implements Source.
-func (w waiting) Settings() Settings { return Settings{Version: w.version} }
+func (w startingSource) Settings() Settings { return Settings{Version: w.version} }

@@ -6,13 +6,15 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// RequireLogin says that the server serves no client without a login. Call it before the first answer.
+// This file hides the paths that ACLs protect from the admin port, which has no login.
+
+// RequireLogin declares that the server serves no client without a login. Call it before the first answer.
 func (w *Words) RequireLogin() { w.closed.Store(true) }
 
 // RequiresLogin reports whether RequireLogin was called.
 func (w *Words) RequiresLogin() bool { return w.closed.Load() }
 
-// Public returns words that name only what a client without a login can list.
+// Public returns a view of w whose answers name only the paths that a client without a login can list.
 func (w *Words) Public() *Words { return &Words{answerer: w.answerer, public: true} }
 
 // readable reports whether a client without a login may read a znode and all its ancestors.
@@ -23,14 +25,14 @@ func (w *Words) readable(p znode.Path) bool {
 // hides reports whether a path must not be named.
 func (w *Words) hides(p znode.Path) bool { return p != znode.Root && !w.readable(p.Parent()) }
 
-// listed returns the paths that may be named, and adds the number of the others to hidden.
-func (w *Words) listed(all []znode.Path, hidden *int) []znode.Path {
+// visiblePaths returns the paths that may be named, and adds the number of the others to hidden.
+func (w *Words) visiblePaths(all []znode.Path, hidden *int) []znode.Path {
 	shown := slices.DeleteFunc(slices.Clone(all), w.hides)
 	*hidden += len(all) - len(shown)
 	return shown
 }
 
-// withHidden adds to an answer how many paths it lacks, if any.
+// withHidden adds the number of hidden paths to an answer, unless it is 0.
 func withHidden(o object, hidden int) object {
 	if hidden == 0 {
 		return o

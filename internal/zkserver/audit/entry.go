@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file turns writes and their outcomes into entries of the audit log.
+
 // Result is the outcome of an operation (AuditEvent.Result).
 type Result string
 
@@ -154,7 +156,7 @@ func resultOf(out *commit.Outcome) Result {
 	return Success
 }
 
-var kinds = map[znode.CreateMode]string{
+var znodeTypes = map[znode.CreateMode]string{
 	znode.ModePersistent:              "persistent",
 	znode.ModePersistentSequential:    "persistent_sequential",
 	znode.ModeEphemeral:               "ephemeral",
@@ -168,7 +170,7 @@ var kinds = map[znode.CreateMode]string{
 func entryOf(op tree.Op) Entry {
 	switch op := op.(type) {
 	case tree.Create:
-		return Entry{Operation: "create", Path: op.Path, Kind: kinds[op.Mode]}
+		return Entry{Operation: "create", Path: op.Path, Kind: znodeTypes[op.Mode]}
 	case tree.Delete:
 		return Entry{Operation: "delete", Path: op.Path}
 	case tree.DeleteContainer:

@@ -20,10 +20,10 @@ func messages(text string) (all []string) {
 	return all
 }
 
-// writer takes what it is told to take.
+// writer can accept only a part of each write, or block until gate is closed.
 type writer struct {
 	bytes.Buffer
-	most int // of a Write; then there is an error. 0: no limit
+	most int // the bytes that a Write accepts before it fails; 0 for no limit
 	gate chan struct{}
 }
 
@@ -38,7 +38,7 @@ func (w *writer) Write(b []byte) (int, error) {
 	return w.Buffer.Write(b)
 }
 
-// A full disk loses nothing while it is not for long.
+// No line is lost if the disk is full only for a short time.
 func TestWriterFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &writer{most: 10}
@@ -58,7 +58,7 @@ func TestWriterFails(t *testing.T) {
 	})
 }
 
-// A disk that hangs keeps nobody waiting, and what is lost for it is told.
+// A disk that hangs blocks no caller, and the log reports how many lines were dropped.
 func TestWriterHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &writer{gate: make(chan struct{})}
@@ -83,7 +83,7 @@ func TestWriterHangs(t *testing.T) {
 	})
 }
 
-func TestNone(t *testing.T) {
+func TestNilLogAcceptsAllCalls(t *testing.T) {
 	var l *Log
 	l.Started()
 	l.Tell(Entry{Operation: "delete"})

@@ -75,28 +75,28 @@ func parseV4(s string) (netip.Addr, bool) {
 func parseV6(s string) (netip.Addr, bool) {
 	const segments = 8
 	head, tail, short := strings.Cut(s, "::")
-	first, last := split(head), split(tail)
+	first, last := splitSegments(head), splitSegments(tail)
 	n := len(first) + len(last)
 	if strings.Contains(tail, "::") || short && n >= segments || !short && n != segments {
 		return netip.Addr{}, false
 	}
 	var a [16]byte
-	if !put(a[:], first) || !put(a[len(a)-2*len(last):], last) {
+	if !putSegments(a[:], first) || !putSegments(a[len(a)-2*len(last):], last) {
 		return netip.Addr{}, false
 	}
 	return netip.AddrFrom16(a), true
 }
 
-// split returns the segments of a part of an IPv6 address. An empty part has none.
-func split(s string) []string {
+// splitSegments returns the segments of a part of an IPv6 address. An empty part has none.
+func splitSegments(s string) []string {
 	if s == "" {
 		return nil
 	}
 	return strings.Split(s, ":")
 }
 
-// put parses hexadecimal segments into the start of a, and reports whether all are valid.
-func put(a []byte, segments []string) bool {
+// putSegments parses hexadecimal segments into the start of a, and reports whether all are valid.
+func putSegments(a []byte, segments []string) bool {
 	for i, segment := range segments {
 		v, err := strconv.ParseInt(segment, 16, 32)
 		if err != nil || len(segment) > 4 {

@@ -6,42 +6,45 @@ import (
 	"time"
 )
 
+// This file limits the memory that all slow clients together can occupy with replies and events that they have not
+// read.
+
 const (
 	// budgetClients is the size of a budget, in multiples of Options.MaxQueued.
 	budgetClients = 4
-	// debtStep is the unit of a debt in bytes. Less than that is not counted.
-	debtStep = 16 << 10
-	// waitChunk is how much is written to a full socket at once, so that a client's progress shows.
+	// backlogStep is the granularity of a backlog in bytes. A smaller remainder is not counted.
+	backlogStep = 16 << 10
+	// waitChunk is how much is written to a full socket at once, so that a client's progress can be seen.
 	waitChunk = 64 << 10
 	// stalledAfter is how long a client may leave a chunk of its replies unread before it counts as not reading.
 	stalledAfter = 2 * time.Second
 )
 
-// budget bounds the memory that waits for all clients together. Only an output that waits for its socket uses it, so it
-// costs nothing while clients keep up.
+// budget limits the sum of all clients' backlogs. Only an output that waits for its socket uses it, so it costs nothing
+// while clients keep up.
 type budget struct {
-	limit int // in bytes
+	limit int // in bytes; constant
 
-	mu    sync.Mutex
-	total int
-	debts map[*output]debt
+	mu       sync.Mutex          // guards the fields below; it may be taken while an output's lock is held
+	total    int                 // always the sum of the bytes in backlogs
+	backlogs map[*output]backlog // has no entry of 0 bytes
 }
 
-// debt describes what a client has not read yet.
-type debt struct {
+// backlog describes what a client has not read yet.
+type backlog struct {
 	bytes int
 	// grows means that events or the replies to writes pile up. Replies to reads do not, because the reader waits.
 	grows bool
 	since time.Time // when the client last read a chunk
 }
 
-// set replaces the debt of o.
-func (b *budget) set(o *output, d debt) {
+// set replaces the backlog of o.
+func (b *budget) set(o *output, d backlog) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.total += d.bytes - b.debts[o].bytes
-	if b.debts[o] = d; d.bytes == 0 {
-		delete(b.debts, o)
+	b.total += d.bytes - b.backlogs[o].bytes
+	if b.backlogs[o] = d; d.bytes == 0 {
+		delete(b.backlogs, o)
 	}
 }
 
@@ -53,7 +56,7 @@ func (b *budget) enforce() {
 	}
 }
 
-// takeWorst removes the largest debt and returns its output, if the budget is exceeded. It spares clients that are
+// takeWorst removes the largest backlog and returns its output, if the budget is exceeded. It spares clients that are
 // reading a large reply.
 func (b *budget) takeWorst() (worst *output) {
 	b.mu.Lock()
@@ -62,29 +65,29 @@ func (b *budget) takeWorst() (worst *output) {
 		return nil
 	}
 	most, now := 0, time.Now()
-	for o, d := range b.debts {
+	for o, d := range b.backlogs {
 		if d.bytes > most && (d.grows || now.Sub(d.since) >= stalledAfter) {
 			worst, most = o, d.bytes
 		}
 	}
 	b.total -= most
-	delete(b.debts, worst)
+	delete(b.backlogs, worst)
 	return worst
 }
 
-// owes returns how many bytes count against the budget. The caller holds o.mu.
-func (o *output) owes() int {
+// backlogBytes returns how many bytes count against the budget. The caller holds o.mu.
+func (o *output) backlogBytes() int {
 	if o.waitingSince.IsZero() || o.shut {
 		return 0
 	}
-	return (o.taken + len(o.buf)) / debtStep * debtStep
+	return (o.taken + len(o.buf)) / backlogStep * backlogStep
 }
 
-// account brings the budget up to date, and reports whether the debt has grown. The caller holds o.mu.
-func (o *output) account() (grown bool) {
+// updateBacklog brings the budget up to date, and reports whether the backlog has grown. The caller holds o.mu.
+func (o *output) updateBacklog() (grown bool) {
 	before := o.owed
-	if o.owed = o.owes(); o.owed+before > 0 {
-		o.budget.set(o, debt{bytes: o.owed, grows: o.queued >= debtStep, since: o.waitingSince})
+	if o.owed = o.backlogBytes(); o.owed+before > 0 {
+		o.budget.set(o, backlog{bytes: o.owed, grows: o.queued >= backlogStep, since: o.waitingSince})
 	}
 	return o.owed > before
 }
@@ -93,7 +96,7 @@ func (o *output) account() (grown bool) {
 func (o *output) beginWait() {
 	o.mu.Lock()
 	o.waitingSince = time.Now()
-	grown := o.account()
+	grown := o.updateBacklog()
 	o.mu.Unlock()
 	if grown {
 		o.budget.enforce()

@@ -59,7 +59,7 @@ func TestClientsShareABudget(t *testing.T) {
 			if n >= events-late {
 				r.notify(n-(events-late), behind)
 			}
-			if held := r.connected(deaf) * ((n+1)*eventBytes - debtStep); held > testBudget {
+			if held := r.connected(deaf) * ((n+1)*eventBytes - backlogStep); held > testBudget {
 				t.Fatalf("%d bytes wait after event %d; want at most %d", held, n, testBudget)
 			}
 		}
@@ -72,8 +72,8 @@ func TestClientsShareABudget(t *testing.T) {
 		for _, c := range deaf {
 			c.abort(errSlowReader)
 		}
-		if synctest.Wait(); r.hub.budget.total != 0 || len(r.hub.budget.debts) != 0 {
-			t.Errorf("the budget has %d bytes in %v; want nothing", r.hub.budget.total, r.hub.budget.debts)
+		if synctest.Wait(); r.hub.budget.total != 0 || len(r.hub.budget.backlogs) != 0 {
+			t.Errorf("the budget has %d bytes in %v; want nothing", r.hub.budget.total, r.hub.budget.backlogs)
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Every error that package tree declares has ZooKeeper's code.
-func TestCodes(t *testing.T) {
+func TestEveryTreeErrorHasZooKeepersCode(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../tree/errors.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -70,14 +70,14 @@ type Conn struct {
 	in          input
 	out         *output
 	outstanding *outstanding // the session's, once bound is set
-	stats       stats
+	stats       connStats
 
 	ctx    context.Context // ends when the socket is closed
 	cancel context.CancelFunc
 	ending sync.Once
 	why    error // why it ended, once ctx has
 	// endedBy says whether that was the client's doing.
-	endedBy end
+	endedBy endCause
 
 	identity atomic.Pointer[auth.Identity]
 	bound    atomic.Pointer[session.Session] // set by the handshake
@@ -199,8 +199,8 @@ func (c *Conn) more() error {
 
 // touch notes a sign of life, once a burst.
 func (c *Conn) touch() {
-	if !c.burst.alive {
-		c.burst.alive = true
+	if !c.burst.touched {
+		c.burst.touched = true
 		c.o.Sessions.Touch(c.session.ID)
 	}
 }
@@ -228,7 +228,7 @@ func (c *Conn) flush() error {
 // may be called by anybody; the first call tells why.
 func (c *Conn) abort(why error) {
 	c.ending.Do(func() {
-		c.why, c.endedBy = why, endOf(c.nc, why)
+		c.why, c.endedBy = why, endCauseOf(c.nc, why)
 		c.cancel()
 		c.out.close()
 		c.nc.Close()
@@ -260,7 +260,7 @@ func (c *Conn) linger() {
 func (c *Conn) Kick(reason error) { c.abort(reason) }
 
 // Busy implements session.Conn.
-func (c *Conn) Busy() bool { return c.queued() > 0 || c.stats.uncounted() }
+func (c *Conn) Busy() bool { return c.queued() > 0 || c.stats.hasUncounted() }
 
 // Address implements session.Conn.
 func (c *Conn) Address() string { return c.address }

@@ -57,9 +57,9 @@ func (c *Conn) handle(frame []byte) error {
 		switch {
 		case c.fresh():
 		case h.Type == proto.OpPing:
-			return c.pingInDoubt()
+			return c.pingWhileStale()
 		default:
-			if err := c.await(c.o.Confirmed, c.oldest()); err != nil {
+			if err := c.await(c.o.Confirmed, c.oldestAllowed()); err != nil {
 				return err
 			}
 		}
@@ -84,13 +84,13 @@ func (c *Conn) handle(frame []byte) error {
 		return c.sasl(h, body)
 	case proto.OpReconfig:
 		audit.Reconfig(c.o.Audit, &tree.Request{Session: c.session.ID, Identity: c.identity.Load()})
-		c.refused(errReconfig)
+		c.logRefusal(errReconfig)
 		return c.fail(h, proto.Unimplemented)
 	}
 	if err := c.waitForWrites(); err != nil {
 		return err
 	}
-	c.refused(fmt.Errorf("%w: %d", errOpcode, h.Type))
+	c.logRefusal(fmt.Errorf("%w: %d", errOpcode, h.Type))
 	c.reply(h.Xid, noZxid, proto.Unimplemented, nil)
 	return errDone
 }

@@ -55,6 +55,23 @@
 // a session that no server keeps. Its connection does not wait for the session's writes in flight. The
 // connection ends when its own timeout passes, or when the Hub serves again.
 //
+// # Invariants
+//
+// Hub.mu guards a Hub's state and its tables of connections:
+//
+//   - Hub.conns holds each connection from its admission until its reader ends. Hub.from counts those that are within
+//     the limits, and Hub.reserved holds those beyond them. In-process connections are in neither.
+//   - The state alternates between serving and suspended. From retired or draining it never returns to those, and
+//     closed is final.
+//
+// In a Conn:
+//
+//   - Only the reader changes in, session, registration, burst and pending. bound is a copy of session for other
+//     goroutines. It is nil until the handshake, and keeps the first epoch when the session is reclaimed.
+//   - Any goroutine may call abort. Only the first call has an effect: it sets why, and then cancels ctx.
+//   - All connections of a session share one outstanding, so a new connection waits for the writes of the previous
+//     one. Read-only connections are the exception.
+//
 // # Limits and locks
 //
 //   - At maxOutstanding outstanding writes, the reader waits.

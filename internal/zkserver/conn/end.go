@@ -9,12 +9,14 @@ import (
 	"time"
 )
 
-// end says whether a client ended its connection of its own accord. A firewall that rejects packets also ends
+// This file finds out whether it was the client that ended a connection. Crash detection needs to know that.
+
+// endCause says whether a client ended its connection of its own accord. A firewall that rejects packets also ends
 // connections, but only in response to a packet.
-type end int
+type endCause int
 
 const (
-	unknownEnd end = iota
+	unknownEnd endCause = iota
 	clientClosed
 	clientReset
 )
@@ -25,23 +27,23 @@ const maxFirewallDelay = 200 * time.Millisecond
 // socketState is the kernel's state of a connection.
 type socketState struct {
 	ended, reset bool
-	// unanswered says that data or a keep-alive probe was sent and not acknowledged.
-	unanswered bool
-	// quiet is the time since data last arrived. The kernel sent a packet to acknowledge that data.
-	quiet time.Duration
+	// unacknowledged says that data or a keep-alive probe was sent and not acknowledged.
+	unacknowledged bool
+	// sinceLastData is the time since data last arrived. The kernel sent a packet to acknowledge that data.
+	sinceLastData time.Duration
 }
 
-// endOf determines whether the client ended nc. nc has failed with the error why, and must not be closed yet.
-func endOf(nc net.Conn, why error) end {
+// endCauseOf determines whether the client ended nc. nc has failed with the error why, and must not be closed yet.
+func endCauseOf(nc net.Conn, why error) endCause {
 	eof := errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF)
 	if !eof && !errors.Is(why, syscall.ECONNRESET) {
 		return unknownEnd
 	}
 	switch state, known := stateOf(nc); {
-	case state.unanswered:
+	case state.unacknowledged:
 	case eof && !state.reset: // a reader also gets EOF after a writer has consumed the reset
 		return clientClosed
-	case known && state.quiet >= maxFirewallDelay:
+	case known && state.sinceLastData >= maxFirewallDelay:
 		return clientReset
 	}
 	return unknownEnd

@@ -20,10 +20,10 @@ func stateOf(nc net.Conn) (state socketState, known bool) {
 		}
 		unacknowledged, err := unix.IoctlGetUint32(int(fd), unix.SIOCOUTQ)
 		state, known = socketState{
-			ended:      info.State != unix.BPF_TCP_ESTABLISHED,
-			reset:      info.State == unix.BPF_TCP_CLOSE,
-			unanswered: unacknowledged > 0 || info.Probes > 0,
-			quiet:      time.Duration(info.Last_data_recv) * time.Millisecond,
+			ended:          info.State != unix.BPF_TCP_ESTABLISHED,
+			reset:          info.State == unix.BPF_TCP_CLOSE,
+			unacknowledged: unacknowledged > 0 || info.Probes > 0,
+			sinceLastData:  time.Duration(info.Last_data_recv) * time.Millisecond,
 		}, err == nil
 	})
 	return state, known

@@ -12,45 +12,45 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// ErrMalformed is what an error of zkserver.Config.Guard matches (errors.Is) if the client is to be
-// told BADARGUMENTS instead of NOAUTH.
+// This file lets Options.Guard refuse a client's write before it is submitted.
+
+// ErrMalformed makes the client get BADARGUMENTS instead of NOAUTH, if the error of zkserver.Config.Guard matches it.
 var ErrMalformed = errors.New("malformed write")
 
 // GuardedOp is what a client wants to do to a znode.
 type GuardedOp string
 
-// The ops that a guard is asked about.
+// The operations for which a guard is called.
 const (
 	GuardedCreate GuardedOp = "create" // of any kind of znode
 	GuardedSet    GuardedOp = "set"    // setData
 	GuardedDelete GuardedOp = "delete" // of any kind of znode
 )
 
-// Guarded is a write that a client asks for, by itself or in a multi, and that zkserver.Config.Guard
-// may refuse. It shows the tree as it is before that write; writes of other clients that are under
-// way are not in it yet. A guard must not keep it.
+// Guarded is a client's write, alone or in a multi, that zkserver.Config.Guard may refuse. It shows the tree as it is
+// before that write, without the writes of other clients that are still in flight. A guard must not keep it.
 type Guarded struct {
 	// Op is what the client wants to do.
 	Op GuardedOp
-	// Path is as the client sent it, and may be invalid. That of a sequential create ends with
-	// ten zeros in place of the number that the znode will get.
+	// Path is the path as the client sent it, and may be invalid. In a sequential create, it ends with ten zeros in
+	// place of the number that the znode will get.
 	Path znode.Path
 	// Data is what the client wants to write, nil for null. It must not be modified.
 	Data []byte
-	// Ephemeral says of a create that the znode will go with the client's session.
+	// Ephemeral is set if the client creates an ephemeral znode.
 	Ephemeral bool
-	// Session is the client's.
+	// Session is the client's session.
 	Session znode.SessionID
 	// Address is the client's host:port.
 	Address string
 
 	// Node is the znode at Path, nil if there is none. It must not be modified.
 	Node *tree.Node
-	// OwnerLives says that Node is ephemeral and its session has not ended.
+	// OwnerLives means that Node is ephemeral, and its session has not ended.
 	OwnerLives bool
-	// OwnerConnected says besides that the client of that session is connected. If another
-	// server keeps the session, this is known only of znodes that zkserver.Config.Noted chooses,
-	// and a second late; it is true for others.
+	// OwnerConnected means that the client of that session is also connected. If another server owns the session, this
+	// is known only for the znodes that zkserver.Config.Noted selects, and with a second's delay. For other znodes it
+	// is true.
 	OwnerConnected bool
 
 	// Tree is what Look and OwnEphemerals read. Only a test of a guard has to set it.
@@ -75,7 +75,7 @@ var errGuarded = refuse("--guard forbids the write, as hquorum's log explains", 
 
 // refuseByGuard answers a write with an error if the guard refuses it, and reports whether it did.
 func (c *Conn) refuseByGuard(r *request) (refused bool, err error) {
-	if c.super() {
+	if c.isSuperUser() {
 		return false, nil
 	}
 	if _, why := c.checkGuard(r.Request.Op); why == nil {
@@ -109,8 +109,8 @@ func (c *Conn) refuseByGuard(r *request) (refused bool, err error) {
 	return true, nil
 }
 
-// super reports whether the client may do anything (superDigest).
-func (c *Conn) super() bool {
+// isSuperUser reports whether the client may do anything (superDigest).
+func (c *Conn) isSuperUser() bool {
 	return slices.ContainsFunc(c.identity.Load().IDs(), func(id znode.ID) bool { return id.Scheme == "super" })
 }
 
@@ -151,13 +151,13 @@ func (c *Conn) askGuard(v *replica.View, op tree.Op) error {
 		return nil
 	}
 	if g.Node = lookup(v, g.Path); g.Node != nil {
-		g.OwnerLives, g.OwnerConnected = c.owner(v, g.Path, g.Node)
+		g.OwnerLives, g.OwnerConnected = c.ownerState(v, g.Path, g.Node)
 	}
 	return c.o.Guard(g)
 }
 
-// owner reports whether the session that owns an ephemeral znode is alive, and whether it is connected.
-func (c *Conn) owner(v *replica.View, p znode.Path, n *tree.Node) (lives, connected bool) {
+// ownerState reports whether the session that owns an ephemeral znode is alive, and whether it is connected.
+func (c *Conn) ownerState(v *replica.View, p znode.Path, n *tree.Node) (lives, connected bool) {
 	if n.Owner.Kind() != znode.Ephemeral {
 		return false, false
 	}

@@ -15,21 +15,23 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file handles a connection's first frame, which opens or resumes a session.
+
 var (
-	// errNotServing: the store is out of reach or the server drains.
+	// errNotServing means that the store is unreachable, or the server is draining.
 	errNotServing = errors.New("conn: not serving")
-	// errZxidAhead: the client has seen a zxid that this server has not.
+	// errZxidAhead means that the client has seen a zxid that this server has not.
 	errZxidAhead = refuse("the client has seen a later zxid",
 		"this server may lag behind the others; if the quorum was restored, or replaced another one, "+
 			"restart the client, or start hquorum once with --restored")
-	// errForeign: the session may still live in its own quorum, so the client must not hear that it has expired.
-	errForeign = refuse("the client's session belongs to another quorum",
+	// errForeignSession means that the session was opened in another quorum. It may still be alive there, so the client
+	// must not get the response that it has expired.
+	errForeignSession = refuse("the client's session belongs to another quorum",
 		"this quorum has started empty: check --data-dir, or --etcd-endpoints and --prefix; "+
 			"if it is meant to be new, restart the client")
 )
 
-// handshake answers the connection's first frame, which asks for a session, or
-// the four-letter word that came in its place.
+// handshake answers the connect request, or the four-letter word that was sent instead.
 func (c *Conn) handshake() error {
 	if err := c.nc.SetReadDeadline(time.Now().Add(c.o.HandshakeTimeout)); err != nil {
 		return err
@@ -71,7 +73,7 @@ func (c *Conn) handshake() error {
 	switch {
 	case errors.Is(err, session.ErrExpired):
 		if c.o.Replica.Provenance().Foreign(r.Password, r.LastZxidSeen, c.o.Replica.Zxid()) {
-			return fmt.Errorf("%w: %s", errForeign, r.SessionID.Hex())
+			return fmt.Errorf("%w: %s", errForeignSession, r.SessionID.Hex())
 		}
 		if r.SessionID != 0 {
 			c.hub.traffic.refuse(r.SessionID, c.address, c.burst.start)
@@ -79,7 +81,7 @@ func (c *Conn) handshake() error {
 				c.o.Returned(r.SessionID, r.Password)
 			}
 		}
-		return c.expired(r)
+		return c.respondExpired(r)
 	case err != nil:
 		return fmt.Errorf("session not established: %w", err)
 	}
@@ -95,7 +97,7 @@ func (c *Conn) handshake() error {
 	return nil
 }
 
-// firstFrame reads until the first frame is there.
+// firstFrame reads the first frame. If a four-letter word arrives instead, it answers that and returns errDone.
 func (c *Conn) firstFrame() ([]byte, error) {
 	for {
 		if word, ok := c.in.word(); ok {
@@ -133,9 +135,9 @@ func (c *Conn) answerWord(reply string) error {
 	return errDone
 }
 
-// catchUpWith holds a client that has seen more than this server until that has caught up. If
-// the store has not seen it either, it was restored, or has taken the place of another quorum:
-// then a writer begins anew, whose zxids tell the time, so that they are above those of before.
+// catchUpWith delays a client that has seen a later zxid than this server, until the server has caught up. If the store
+// lacks that zxid too, it was restored or has replaced another quorum. catchUpWith then commits a no-op: a new writer
+// derives its zxids from the clock, so they are higher than the earlier ones.
 //
 // If the client is still ahead, and its session is gone, the error is session.ErrExpired. Any other client that is
 // ahead gets no answer and tries another server, as it does with ZooKeeper.
@@ -146,11 +148,11 @@ func (c *Conn) catchUpWith(r proto.ConnectRequest) error {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, max(min(timeout/3, c.o.Limits.Request+c.o.Committer.Slack()), 0))
 	defer cancel()
-	if err := shown.CatchUp(ctx, c.o.Store); err != nil { // as during an election, which says nothing of the client
+	if err := shown.CatchUp(ctx, c.o.Store); err != nil { // as in an election; the client is not at fault
 		return fmt.Errorf("%w: it cannot catch up with the client: %w", errNotServing, err)
 	}
 	if seen > shown.Zxid() && seen <= replica.NextZxid(0, time.Now()) {
-		_ = c.o.Committer.AppendNoOp(ctx) // what it has done is seen below
+		_ = c.o.Committer.AppendNoOp(ctx) // the switch below checks the outcome
 	}
 	switch {
 	case seen <= shown.Zxid():
@@ -168,9 +170,9 @@ func (c *Conn) sessionGone(id znode.SessionID) (gone bool) {
 	return gone && c.o.Replica.Source() == nil && c.hub.serving()
 }
 
-// openSession opens or resumes the session and tells the client so.
+// openSession opens or resumes the session, and sends the connect response.
 func (c *Conn) openSession(r proto.ConnectRequest) error {
-	if err := c.letOthersWin(r); err != nil {
+	if err := c.delayIfSteppedAside(r); err != nil {
 		return err
 	}
 	ctx, timeout := c.ctx, time.Duration(r.Timeout)*time.Millisecond
@@ -206,8 +208,9 @@ func (c *Conn) openSession(r proto.ConnectRequest) error {
 	return nil
 }
 
-// letOthersWin holds a client that has a choice while this server stands aside, so that a faster one answers first.
-func (c *Conn) letOthersWin(r proto.ConnectRequest) error {
+// delayIfSteppedAside delays a client that is also trying other servers (proto.HasChoice) while this server has stepped
+// aside, so that a faster one answers first.
+func (c *Conn) delayIfSteppedAside(r proto.ConnectRequest) error {
 	if !c.o.Sessions.StandsAside() || string(r.Password) != proto.HasChoice {
 		return nil
 	}
@@ -216,14 +219,14 @@ func (c *Conn) letOthersWin(r proto.ConnectRequest) error {
 	return timeouts.Sleep(waiting, 2*proto.HeadStart(time.Duration(r.Timeout)*time.Millisecond))
 }
 
-// expired answers that there is no such session. The client learns nothing else:
-// timeout, id and password are 0.
-func (c *Conn) expired(r proto.ConnectRequest) error {
+// respondExpired responds that there is no such session. The client learns nothing else: timeout, id and password are
+// 0.
+func (c *Conn) respondExpired(r proto.ConnectRequest) error {
 	c.respond(r, session.Session{})
 	return errDone
 }
 
-// respond appends the answer, with the readOnly byte if the client sent one.
+// respond appends the connect response, with the readOnly byte if the client sent one.
 func (c *Conn) respond(r proto.ConnectRequest, s session.Session) {
 	dst, mark := proto.BeginFrame(c.out.lock())
 	c.end(proto.ConnectResponse{

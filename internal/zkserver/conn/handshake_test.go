@@ -48,7 +48,7 @@ func (s *syncHook) Sync(ctx context.Context) (store.Revision, error) {
 	return s.Store.Sync(ctx)
 }
 
-func TestOnlyACurrentServerSaysExpired(t *testing.T) {
+func TestOnlyACurrentServerRespondsExpired(t *testing.T) {
 	for name, test := range map[string]struct {
 		meanwhile func(*rig) error
 		expired   bool

@@ -9,8 +9,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/replica"
 )
 
-// A server that has not heard from the store keeps its connections, and delays the answers that it cannot vouch for.
-// Each connection checks that itself, so the guarantees hold however late the Hub is suspended.
+// This file delays answers while the store is silent. The server keeps its connections then, but answers a request only
+// if its lease is valid and its replica is recent. Each connection checks both itself, so the guarantees hold however
+// late the Hub is suspended.
 
 // awaitLease waits until the session is certain to live for its whole timeout from the arrival of the current
 // requests. Every answer promises that, even the one to a ping.
@@ -43,8 +44,9 @@ func (c *Conn) reclaim() error {
 	return nil
 }
 
-// pingInDoubt answers a ping although reads have to wait. It shows no data, and keeps the client connected.
-func (c *Conn) pingInDoubt() error {
+// pingWhileStale answers a ping while the replica is too old for reads. The reply shows no data, and keeps the client
+// connected.
+func (c *Conn) pingWhileStale() error {
 	// A deposed leader renews leases until it finds out. But its successor restarts every lease, and this server has
 	// had no confirmation since then.
 	if err := c.await(c.o.Confirmed, c.burst.start.Add(timeouts.Margin-c.o.Limits.Lease)); err != nil {
@@ -54,11 +56,11 @@ func (c *Conn) pingInDoubt() error {
 	return nil
 }
 
-// oldest returns the time of the oldest tree from which the current requests may be answered.
-func (c *Conn) oldest() time.Time { return c.burst.start.Add(-c.o.Limits.Stale) }
+// oldestAllowed returns the earliest time as of which the replica may answer the current requests.
+func (c *Conn) oldestAllowed() time.Time { return c.burst.start.Add(-c.o.Limits.Stale) }
 
 // fresh reports whether the replica is recent enough for the current requests.
-func (c *Conn) fresh() bool { return c.o.Confirmed.Covers(c.oldest()) || c.readOnly.Load() }
+func (c *Conn) fresh() bool { return c.o.Confirmed.Covers(c.oldestAllowed()) || c.readOnly.Load() }
 
 // await waits until m covers t. Meanwhile the client does not count as silent.
 func (c *Conn) await(m *timeouts.Mark, t time.Time) error {
@@ -77,8 +79,8 @@ func (c *Conn) await(m *timeouts.Mark, t time.Time) error {
 	return nil
 }
 
-// confirm takes a write that arrived at start, and has been applied, as proof that the replica was current then. On
-// slow disks, that proof comes much sooner than the answer to a linearizable read.
+// confirm records that the replica was current at start, because a write that arrived then has been applied. On slow
+// disks, that proof comes much sooner than the answer to a linearizable read.
 func (c *Conn) confirm(start time.Time) {
 	recent := c.o.Confirmed.Covers(start.Add(-c.o.Limits.Stale / 4)) // advancing for each write would cost too much
 	if !recent && !c.o.Journaled {

@@ -145,7 +145,7 @@ type Hub struct {
 	state       state
 	conns       map[*Conn]struct{}
 	from        map[netip.Addr]int // counts those within the limits
-	reserved    reserved           // the others
+	reserved    reservedConns      // the others
 	outstanding map[znode.SessionID]*outstanding
 }
 
@@ -172,7 +172,7 @@ func NewHub(o Options) *Hub {
 	o.TLS.Detect = cmp.Or(o.TLS.Detect, 5*time.Second)
 	h := &Hub{o: o, handshakes: &handshakes{limit: o.TLS.Handshakes}, conns: map[*Conn]struct{}{}, from: map[netip.Addr]int{}, outstanding: map[znode.SessionID]*outstanding{}}
 	h.throttle, h.bucket = newThrottle(o.Throttle), newBucket(o.Throttle.Connections, time.Now())
-	h.budget.limit, h.budget.debts = budgetClients*o.MaxQueued, map[*output]debt{}
+	h.budget.limit, h.budget.backlogs = budgetClients*o.MaxQueued, map[*output]backlog{}
 	h.refusals = o.Log.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second})
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.waiting, h.giveUp = context.WithCancel(h.ctx)
@@ -226,9 +226,9 @@ func (h *Hub) add(c *Conn) (ousted *Conn, err error) {
 		return nil, errClosed
 	case c.inProcess:
 	case h.o.Max > 0 && within >= h.o.Max:
-		c.beyond = atMost(errTooMany, int64(within)+1, int64(h.o.Max), "connections")
+		c.beyond = withLimit(errTooMany, int64(within)+1, int64(h.o.Max), "connections")
 	case h.o.MaxPerAddress > 0 && h.from[c.addr] >= h.o.MaxPerAddress:
-		c.beyond = atMost(errTooManyFrom, int64(h.from[c.addr])+1, int64(h.o.MaxPerAddress), "connections")
+		c.beyond = withLimit(errTooManyFrom, int64(h.from[c.addr])+1, int64(h.o.MaxPerAddress), "connections")
 	default:
 		h.from[c.addr]++
 	}

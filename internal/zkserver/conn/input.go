@@ -24,7 +24,7 @@ func lengthError(n, limit int, rest []byte) error {
 	if start := rest[:min(len(rest), 8)]; n < 0 || printable(start[:proto.FrameHeader]) {
 		return fmt.Errorf("%w: it begins with %q", errNotZooKeeper, start)
 	}
-	return atMost(errLong, int64(n), int64(limit), "bytes")
+	return withLimit(errLong, int64(n), int64(limit), "bytes")
 }
 
 func printable(b []byte) bool {

@@ -14,28 +14,30 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file records refused SASL and TLS logins for Traffic.Logins.
+
 const (
-	// maxReasonLetters limits the reason for a refused login, which can quote the client.
-	maxReasonLetters = 300
+	// maxReasonRunes limits the reason for a refused login, which can quote the client.
+	maxReasonRunes = 300
 	// loginGap is the time without a refusal after which counting starts again.
 	loginGap = 10 * time.Minute
 )
 
-// applicant groups refused logins. All new sessions of a host are one applicant, so that a program that keeps trying
-// does not displace the others.
-type applicant struct {
+// loginSource is the key by which refused logins are grouped. All new sessions of a host share one, so that a program
+// that keeps trying does not displace the others.
+type loginSource struct {
 	host      netip.Addr
 	resumed   znode.SessionID
 	anonymous bool
 }
 
-func (t *traffic) refuseLogin(who applicant, why string, now time.Time) {
+func (t *traffic) refuseLogin(who loginSource, why string, now time.Time) {
 	why = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return '?'
-	}, fmt.Sprintf("%.*s", maxReasonLetters, why))
+	}, fmt.Sprintf("%.*s", maxReasonRunes, why))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.logins.at(who, now)
@@ -48,10 +50,11 @@ func (t *traffic) refuseLogin(who applicant, why string, now time.Time) {
 // noteRefusedLogin records why the client was refused. anonymous means that it has shown no credentials.
 func (c *Conn) noteRefusedLogin(why string, anonymous bool) {
 	why = strings.TrimPrefix(why, "sasl: refused: ")
-	c.hub.traffic.refuseLogin(applicant{c.addr, c.resumed, anonymous}, why, time.Now())
+	c.hub.traffic.refuseLogin(loginSource{c.addr, c.resumed, anonymous}, why, time.Now())
 }
 
-// noteFailedHandshake records a TLS handshake that has failed over a certificate. Port scanners cause other failures.
+// noteFailedHandshake records a TLS handshake that has failed because of a certificate. It ignores other failures,
+// which port scanners cause.
 func (c *Conn) noteFailedHandshake(err error) {
 	shown := errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.HostnameError))
 	if shown || strings.Contains(err.Error(), "certificate") {

@@ -10,13 +10,15 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file lets HBase's servers send a multi that is longer than jute.maxbuffer.
+
 // requestHeaderBytes is the size of a request's xid and type.
 const requestHeaderBytes = 8
 
 // handleLong serves the next frame, which is longer than MaxFrame, if it is a multi that Options.MaxMulti allows.
 // Otherwise it returns tooLong. A connection holds only one such multi at a time.
 func (c *Conn) handleLong(tooLong error) error {
-	if c.o.MaxMulti <= c.o.MaxFrame || !c.holdsOffice() {
+	if c.o.MaxMulti <= c.o.MaxFrame || !c.isHBaseServer() {
 		return tooLong
 	}
 	frame, err := c.readLong()
@@ -28,7 +30,7 @@ func (c *Conn) handleLong(tooLong error) error {
 		return tooLong
 	}
 	if n := longestOp(body); n > c.o.MaxFrame {
-		return fmt.Errorf("%w for one znode", atMost(errLong, int64(n), int64(c.o.MaxFrame), "bytes"))
+		return fmt.Errorf("%w for one znode", withLimit(errLong, int64(n), int64(c.o.MaxFrame), "bytes"))
 	}
 	if err := c.handle(frame); err != nil {
 		return err
@@ -37,8 +39,8 @@ func (c *Conn) handleLong(tooLong error) error {
 	return c.waitForWrites()
 }
 
-// holdsOffice reports whether the client is an active master or a region server.
-func (c *Conn) holdsOffice() (holds bool) {
+// isHBaseServer reports whether the client is an active master or a region server.
+func (c *Conn) isHBaseServer() (holds bool) {
 	c.o.Replica.View(func(v *replica.View) {
 		holds = slices.ContainsFunc(v.Ephemerals(c.session.ID), znode.Path.Office)
 	})

@@ -94,7 +94,7 @@ func (o *output) queue(buf []byte) bool {
 	o.queued += len(buf) - len(o.buf)
 	fits := o.shut || o.queued <= o.limit
 	o.add(buf)
-	grown := o.owes() > o.owed && o.account()
+	grown := o.backlogBytes() > o.owed && o.updateBacklog()
 	o.mu.Unlock()
 	if grown && fits {
 		o.budget.enforce()
@@ -182,7 +182,7 @@ func (o *output) write(rest []byte) error {
 		err := o.writeAll(b)
 		o.mu.Lock()
 		o.waitingSince = time.Time{}
-		o.account()
+		o.updateBacklog()
 		if err != nil {
 			return o.fail(err)
 		}
@@ -254,5 +254,5 @@ func (o *output) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.shut, o.buf, o.spare = true, nil, nil
-	o.account()
+	o.updateBacklog()
 }

@@ -51,11 +51,11 @@ func (c *Conn) readable(v *replica.View, p znode.Path, perms znode.Perms) (*tree
 func (c *Conn) readReserved(v *replica.View, h proto.RequestHeader, p znode.Path) bool {
 	switch {
 	case strings.HasPrefix(string(p), proto.OwnerPrefix+"/"):
-		c.tellOwner(v, h, p[len(proto.OwnerPrefix):])
+		c.answerOwner(v, h, p[len(proto.OwnerPrefix):])
 	case p == proto.OriginsPath:
-		c.tellOrigins(v, h)
+		c.answerOrigins(v, h)
 	default:
-		return c.inquire(v, h, p)
+		return c.beginInquiry(v, h, p)
 	}
 	return true
 }

@@ -21,7 +21,7 @@ func (c *Conn) enterReadOnly(r proto.ConnectRequest) error {
 	s, err := c.o.Sessions.OpenReadOnly(r.SessionID, r.Password, time.Duration(r.Timeout)*time.Millisecond)
 	switch {
 	case errors.Is(err, session.ErrExpired):
-		return c.expired(r)
+		return c.respondExpired(r)
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotServing, err)
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/auth"
 )
 
+// This file adds a remedy to the log line of each refused connection or request.
+
 // refusal is an error that the client, or a setting of this server, can remedy. Callers that have figures to
 // add wrap it.
 type refusal struct {
@@ -23,8 +25,8 @@ func (r *refusal) Error() string { return "conn: " + r.why }
 // refuse returns a refusal.
 func refuse(why, hint string) error { return &refusal{why, hint} }
 
-// atMost wraps a refusal with the actual amount and the limit. of names their unit.
-func atMost(refused error, got, limit int64, of string) error {
+// withLimit wraps a refusal with the actual amount and the limit. of names their unit.
+func withLimit(refused error, got, limit int64, of string) error {
 	return fmt.Errorf("%w: %d %s, at most %d", refused, got, of, limit)
 }
 
@@ -37,8 +39,8 @@ func withHint(err error) func(*zerolog.Event) {
 	}
 }
 
-// refused logs why a request was refused, for cases in which the reply cannot carry the reason.
-func (c *Conn) refused(why error) {
+// logRefusal logs why a request was refused, for cases in which the reply cannot carry the reason.
+func (c *Conn) logRefusal(why error) {
 	c.noteRejection(why)
 	c.hub.refusals.Warn().AnErr("why", why).Func(withHint(why)).Str("client", c.remote()).Msg("request refused")
 }

@@ -62,8 +62,8 @@ func TestNoAdviceToRestoreInAnElection(t *testing.T) {
 	})
 }
 
-// TestRefusalsSayWhatHelps checks that the log names the problem, the limit and the remedy for each refusal.
-func TestRefusalsSayWhatHelps(t *testing.T) {
+// TestRefusalsAreLoggedWithARemedy checks that the log names the problem, the limit and the remedy for each refusal.
+func TestRefusalsAreLoggedWithARemedy(t *testing.T) {
 	multi := func(n int) func([]byte) []byte {
 		var r proto.MultiRequest
 		for range n {

@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file lets HBase's servers resume their sessions although a connection limit is reached. A connection from a
+// server's address is accepted provisionally, and closed unless it names a server's session in time.
+
 // Reserve identifies the sessions of HBase's servers, so that a client that leaks connections cannot lock
 // them out. Its methods must return quickly, and must not call the Hub.
 type Reserve interface {
@@ -31,28 +34,29 @@ const (
 	maxReservedPerAddress = 8
 )
 
-// reserved holds the connections beyond the limits. Hub.mu guards it.
-type reserved struct {
-	unknown []*Conn // not identified yet, oldest first
-	servers []*Conn
-	count   int // both lists, plus ousted connections that have not ended yet
+// reservedConns holds the connections beyond the limits. Hub.mu guards it.
+type reservedConns struct {
+	// A connection is in at most one of the two lists, and only moves from the first to the second.
+	unidentified []*Conn // have not named a server's session yet; oldest first, and at most maxUnidentified
+	servers      []*Conn // have named one
+	count        int     // both lists, plus ousted connections that have not ended yet
 }
 
-func (r *reserved) len() int { return r.count }
+func (r *reservedConns) len() int { return r.count }
 
 // add adds c as unidentified, and returns the connection that must make room for it, if any.
-func (r *reserved) add(c *Conn) (ousted *Conn) {
-	if len(r.unknown) == maxUnidentified {
-		ousted, r.unknown = r.unknown[0], r.unknown[1:]
+func (r *reservedConns) add(c *Conn) (ousted *Conn) {
+	if len(r.unidentified) == maxUnidentified {
+		ousted, r.unidentified = r.unidentified[0], r.unidentified[1:]
 	}
-	r.unknown = append(r.unknown, c)
+	r.unidentified = append(r.unidentified, c)
 	r.count++
 	return ousted
 }
 
 // admit records that c belongs to a server, and reports whether there is room for it.
-func (r *reserved) admit(c *Conn) bool {
-	at, neighbours := slices.Index(r.unknown, c), 0
+func (r *reservedConns) admit(c *Conn) bool {
+	at, neighbours := slices.Index(r.unidentified, c), 0
 	for _, other := range r.servers {
 		if other.addr == c.addr && other.claimed != c.claimed { // a server replaces its own former connection
 			neighbours++
@@ -61,13 +65,13 @@ func (r *reserved) admit(c *Conn) bool {
 	if at < 0 || neighbours >= maxReservedPerAddress {
 		return false
 	}
-	r.unknown, r.servers = slices.Delete(r.unknown, at, at+1), append(r.servers, c)
+	r.unidentified, r.servers = slices.Delete(r.unidentified, at, at+1), append(r.servers, c)
 	return true
 }
 
-func (r *reserved) remove(c *Conn) {
+func (r *reservedConns) remove(c *Conn) {
 	is := func(other *Conn) bool { return other == c }
-	r.unknown, r.servers = slices.DeleteFunc(r.unknown, is), slices.DeleteFunc(r.servers, is)
+	r.unidentified, r.servers = slices.DeleteFunc(r.unidentified, is), slices.DeleteFunc(r.servers, is)
 	r.count--
 }
 
@@ -89,7 +93,7 @@ func (c *Conn) claimReserve(r proto.ConnectRequest) (server bool, err error) {
 // endUnlessReserved ends a connection beyond the limits if it is still unidentified.
 func (c *Conn) endUnlessReserved() {
 	c.hub.mu.Lock()
-	unknown := slices.Contains(c.hub.reserved.unknown, c)
+	unknown := slices.Contains(c.hub.reserved.unidentified, c)
 	c.hub.mu.Unlock()
 	if unknown {
 		c.abort(c.beyond)

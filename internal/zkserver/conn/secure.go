@@ -13,6 +13,8 @@ import (
 	"time"
 )
 
+// This file detects whether a client uses TLS, performs the handshake, and limits the handshakes in progress.
+
 // Transport says whether the clients of a listener use TLS.
 type Transport int
 
@@ -64,7 +66,7 @@ const slowHandshakeTimeout = 2 * time.Second
 // detectTransport finds out whether the client uses TLS, and performs the handshake if so.
 func (c *Conn) detectTransport() error {
 	if c.transport == Plain {
-		c.hub.stats.plain(c.addr, c.inProcess)
+		c.hub.stats.countPlain(c.addr, c.inProcess)
 		return nil
 	}
 	slow, err := c.hub.handshakes.enter(c)
@@ -98,7 +100,7 @@ func (c *Conn) detectTransport() error {
 	case first == tlsRecord:
 		return c.handshakeTLS()
 	case c.transport == Either:
-		c.hub.stats.plain(c.addr, c.inProcess)
+		c.hub.stats.countPlain(c.addr, c.inProcess)
 		return c.nc.SetDeadline(time.Time{})
 	}
 	return errPlaintext
@@ -157,7 +159,7 @@ func (r *replayedConn) Read(b []byte) (int, error) { return r.r.Read(b) }
 type handshakes struct {
 	limit int
 	mu    sync.Mutex
-	order []*Conn
+	order []*Conn // guarded by mu; never longer than limit
 }
 
 // enter adds c. At the limit, c replaces a slow connection, which the caller must abort.

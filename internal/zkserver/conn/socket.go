@@ -8,6 +8,9 @@ import (
 	"syscall"
 )
 
+// This file reads and writes sockets with direct system calls, which are cheaper than net.Conn's methods and allow a
+// write that does not block.
+
 // socketOf returns the raw socket of nc, or nil. It returns nil for a type that wraps a socket, whose Read
 // and Write may do more.
 func socketOf(nc net.Conn) syscall.RawConn {

@@ -12,6 +12,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file counts requests and their latencies: for a whole Hub (Stats), and for each connection (Info).
+
 // Latency summarizes how long requests took, from arrival to reply.
 type Latency struct {
 	Count         int64
@@ -26,8 +28,8 @@ func (l Latency) Avg() time.Duration {
 	return l.Sum / time.Duration(l.Count)
 }
 
-// each returns the Latency of n requests that took d each.
-func each(n int64, d time.Duration) Latency {
+// uniformLatency returns the Latency of n requests that took d each.
+func uniformLatency(n int64, d time.Duration) Latency {
 	d = max(d, 0)
 	return Latency{Count: n, Sum: time.Duration(n) * d, Min: d, Max: d}
 }
@@ -115,11 +117,11 @@ func (s *counters) count(do func(*Stats)) {
 	do(&s.sum)
 }
 
-// plain counts a connection without TLS.
-func (s *counters) plain(from netip.Addr, inside bool) {
+// countPlain counts a connection without TLS.
+func (s *counters) countPlain(from netip.Addr, inProcess bool) {
 	s.count(func(sum *Stats) {
 		switch {
-		case inside:
+		case inProcess:
 		case from.IsLoopback():
 			sum.PlainLocal++
 		default:
@@ -171,8 +173,9 @@ type Info struct {
 	Latency        Latency
 }
 
-// stats holds the counters of one connection.
-type stats struct {
+// connStats holds the counters of one connection. mu guards all fields. Each answered write is first added to answers,
+// and countAnswers then moves it through counting to info. The connection is Busy until it has arrived there.
+type connStats struct {
 	mu       sync.Mutex
 	info     Info // info.Sent excludes the frames that output has counted
 	lastOp   proto.OpCode
@@ -184,7 +187,7 @@ type stats struct {
 type answers struct {
 	n           int64
 	first, last time.Time     // when the first and the last one arrived
-	later       time.Duration // the sum of the arrival times, relative to first
+	sumOffsets  time.Duration // the sum of the arrival times, relative to first
 	op          proto.OpCode
 	xid         proto.Xid
 	zxid        znode.Zxid
@@ -193,30 +196,30 @@ type answers struct {
 // latency returns the latency of the writes if they end now. The first to arrive took longest.
 func (a *answers) latency(now time.Time) Latency {
 	longest := now.Sub(a.first)
-	return Latency{Count: a.n, Sum: time.Duration(a.n)*longest - a.later, Min: now.Sub(a.last), Max: longest}
+	return Latency{Count: a.n, Sum: time.Duration(a.n)*longest - a.sumOffsets, Min: now.Sub(a.last), Max: longest}
 }
 
-// answered records the answer to a write that arrived at start. countAnswers counts it later.
-func (s *stats) answered(h proto.RequestHeader, zxid znode.Zxid, start time.Time) {
+// recordAnswer records the answer to a write that arrived at start. countAnswers counts it later.
+func (s *connStats) recordAnswer(h proto.RequestHeader, zxid znode.Zxid, start time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := &s.answers
 	if a.n++; a.n == 1 {
 		a.first = start
 	}
-	a.later += start.Sub(a.first)
+	a.sumOffsets += start.Sub(a.first)
 	a.last, a.op, a.xid, a.zxid = start, h.Type, h.Xid, zxid
 }
 
-// uncounted reports whether there are answers that countAnswers has not counted.
-func (s *stats) uncounted() bool {
+// hasUncounted reports whether there are answers that countAnswers has not counted.
+func (s *connStats) hasUncounted() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.answers.n+s.counting > 0
 }
 
-// last records the latency of a group of answered requests, and the last request in it. The caller holds s.mu.
-func (s *stats) last(op proto.OpCode, xid proto.Xid, zxid znode.Zxid, at time.Time, took Latency) {
+// recordLast records the latency of a group of answered requests, and the last request in it. The caller holds s.mu.
+func (s *connStats) recordLast(op proto.OpCode, xid proto.Xid, zxid znode.Zxid, at time.Time, took Latency) {
 	if xid >= 0 { // pings and the like are not of interest
 		s.info.LastXid = int64(xid)
 	}
@@ -225,8 +228,8 @@ func (s *stats) last(op proto.OpCode, xid proto.Xid, zxid znode.Zxid, at time.Ti
 	s.info.Latency.merge(took)
 }
 
-// burst holds what the reader has done since it last waited for the client. The reader reads the clock and
-// updates the counters once per burst, not once per request.
+// burst holds what the reader has done since it last waited for the client. Only the reader uses it. It reads the clock
+// and updates the counters once per burst, not once per request.
 type burst struct {
 	start    time.Time
 	received int64
@@ -234,7 +237,7 @@ type burst struct {
 	events   int64
 	op       proto.OpCode
 	xid      proto.Xid
-	alive    bool // the session has been touched
+	touched  bool // the session has been touched
 }
 
 func (b *burst) count(h proto.RequestHeader) {
@@ -254,9 +257,9 @@ func (c *Conn) countBurst() {
 	var replies Sizes
 	if b.reads > 0 {
 		now, replies = time.Now(), c.out.replied()
-		took = each(b.reads, now.Sub(b.start))
+		took = uniformLatency(b.reads, now.Sub(b.start))
 		c.hub.stats.readTimes.ObserveN(int64(took.Min), uint64(b.reads))
-		c.slow(b.op, now, took.Min)
+		c.countSlow(b.op, now, took.Min)
 	}
 	c.hub.stats.count(func(s *Stats) {
 		s.Received, s.Sent = s.Received+b.received, s.Sent+b.reads+b.events
@@ -267,7 +270,7 @@ func (c *Conn) countBurst() {
 	defer c.stats.mu.Unlock()
 	c.stats.info.Received += b.received
 	if b.reads > 0 {
-		c.stats.last(b.op, b.xid, c.o.Replica.Zxid(), now, took)
+		c.stats.recordLast(b.op, b.xid, c.o.Replica.Zxid(), now, took)
 	}
 }
 
@@ -292,16 +295,16 @@ func (c *Conn) countAnswers() {
 		s.Writes.merge(took)
 		s.Replies.merge(replies)
 	})
-	c.slow(a.op, now, took.Max)
+	c.countSlow(a.op, now, took.Max)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counting -= a.n
-	s.last(a.op, a.xid, a.zxid, now, took)
+	s.recordLast(a.op, a.xid, a.zxid, now, took)
 }
 
-// slow counts and reports a group of requests if it took at least Options.SlowAfter. The group was answered
+// countSlow counts and reports a group of requests if it took at least Options.SlowAfter. The group was answered
 // at now, and op is its last request.
-func (c *Conn) slow(op proto.OpCode, now time.Time, took time.Duration) {
+func (c *Conn) countSlow(op proto.OpCode, now time.Time, took time.Duration) {
 	if took < c.o.SlowAfter {
 		return
 	}
@@ -336,12 +339,15 @@ func (c *Conn) Reset() {
 
 // abbreviations are the names that cons prints for operations (FinalRequestProcessor).
 var abbreviations = map[proto.OpCode]string{
-	proto.OpPing: "PING", proto.OpCreateSession: "SESS", proto.OpCloseSession: "CLOS", proto.OpMulti: "MULT", proto.OpMultiRead: "MLTR",
-	proto.OpCreate: "CREA", proto.OpCreate2: "CREA", proto.OpCreateTTL: "CREA", proto.OpCreateContainer: "CREA",
-	proto.OpDelete: "DELE", proto.OpDeleteContainer: "DELE", proto.OpSetData: "SETD", proto.OpSetACL: "SETA", proto.OpSync: "SYNC",
-	proto.OpExists: "EXIS", proto.OpGetData: "GETD", proto.OpGetACL: "GETA", proto.OpGetChildren: "GETC", proto.OpGetChildren2: "GETC",
-	proto.OpGetAllChildrenNumber: "GETACN", proto.OpGetEphemerals: "GETE", proto.OpWhoAmI: "HOMI", proto.OpSetWatches: "SETW",
-	proto.OpSetWatches2: "STW2", proto.OpAddWatch: "ADDW", proto.OpCheckWatches: "CHKW", proto.OpRemoveWatches: "REMW",
+	proto.OpPing: "PING", proto.OpCreateSession: "SESS", proto.OpCloseSession: "CLOS",
+	proto.OpMulti: "MULT", proto.OpMultiRead: "MLTR", proto.OpCreate: "CREA",
+	proto.OpCreate2: "CREA", proto.OpCreateTTL: "CREA", proto.OpCreateContainer: "CREA",
+	proto.OpDelete: "DELE", proto.OpDeleteContainer: "DELE", proto.OpSetData: "SETD",
+	proto.OpSetACL: "SETA", proto.OpSync: "SYNC", proto.OpExists: "EXIS",
+	proto.OpGetData: "GETD", proto.OpGetACL: "GETA", proto.OpGetChildren: "GETC",
+	proto.OpGetChildren2: "GETC", proto.OpGetAllChildrenNumber: "GETACN", proto.OpGetEphemerals: "GETE",
+	proto.OpWhoAmI: "HOMI", proto.OpSetWatches: "SETW", proto.OpSetWatches2: "STW2",
+	proto.OpAddWatch: "ADDW", proto.OpCheckWatches: "CHKW", proto.OpRemoveWatches: "REMW",
 }
 
 func abbreviation(op proto.OpCode) string { return cmp.Or(abbreviations[op], "NA") }

@@ -16,7 +16,7 @@ func TestAnswersAreToldTogether(t *testing.T) {
 		start := time.Now()
 		for i, after := range []time.Duration{0, 0, 3, 5} {
 			time.Sleep(time.Until(start.Add(after * time.Millisecond)))
-			c.stats.answered(proto.RequestHeader{Xid: proto.Xid(i), Type: proto.OpSetData}, 7, time.Now())
+			c.stats.recordAnswer(proto.RequestHeader{Xid: proto.Xid(i), Type: proto.OpSetData}, 7, time.Now())
 		}
 		time.Sleep(5 * time.Millisecond)
 		if !c.Busy() {
@@ -52,14 +52,14 @@ func TestSlowAnswersAreTold(t *testing.T) {
 		start := time.Now()
 		for _, after := range []time.Duration{0, 400, 600, 900} {
 			time.Sleep(time.Until(start.Add(after * time.Millisecond)))
-			c.stats.answered(proto.RequestHeader{Type: proto.OpMulti}, 7, time.Now())
+			c.stats.recordAnswer(proto.RequestHeader{Type: proto.OpMulti}, 7, time.Now())
 		}
 		time.Sleep(50 * time.Millisecond)
 		c.countAnswers()
 		if len(told) != 0 {
 			t.Errorf("told of %+v", told)
 		}
-		c.stats.answered(proto.RequestHeader{Type: proto.OpMulti}, 7, time.Now())
+		c.stats.recordAnswer(proto.RequestHeader{Type: proto.OpMulti}, 7, time.Now())
 		time.Sleep(time.Second)
 		c.countAnswers()
 		if len(told) != 1 || told[0].Op != "MULT" || told[0].Took != time.Second || !told[0].Ended.Equal(time.Now()) {

@@ -10,31 +10,32 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/metrics"
 )
 
-// Throttle bounds what all clients of a server together may ask for at once. The zero value
-// bounds nothing. The names in parentheses are those of ZooKeeper's settings.
+// This file implements ZooKeeper's request throttling: a limit on the writes in flight, and one on the bytes of large
+// requests. rate.go limits the rate of connect requests.
+
+// Throttle limits the load that all clients of a server together may cause. The zero value limits nothing. The names in
+// parentheses are ZooKeeper's settings.
 type Throttle struct {
-	// Requests is how many writes may be under way; others wait for their turn. 0: any number
-	// (zookeeper.request_throttle_max_requests). Reads never wait.
+	// Requests is how many writes may be in flight, or 0 for no limit (zookeeper.request_throttle_max_requests).
+	// Further writes wait for their turn. Reads never wait.
 	Requests int
-	// Stall is the time between two checks whether a waiting write is stale. 0: 100 ms
-	// (zookeeper.request_throttle_stall_time).
+	// Stall is the time between two checks whether a waiting write is stale (zookeeper.request_throttle_stall_time).
+	// Default: 100 ms.
 	Stall time.Duration
-	// StaleAfterTimeout makes a write stale that has waited for longer than its session's
-	// timeout (zookeeper.request_stale_latency_check). Its connection is closed, and the write
-	// is not done.
+	// StaleAfterTimeout makes a write stale once it has waited for longer than its session's timeout
+	// (zookeeper.request_stale_latency_check). The write is dropped, and its connection closed.
 	StaleAfterTimeout bool
-	// KeepStale has stale writes done all the same
-	// (zookeeper.request_throttle_drop_stale=false).
+	// KeepStale executes stale writes anyway (zookeeper.request_throttle_drop_stale=false).
 	KeepStale bool
-	// OpWait is how long a write may wait; one that has waited longer is refused with
-	// THROTTLEDOP. 0: any time (zookeeper.throttled_op_wait_time).
+	// OpWait is how long a write may wait before it is refused with THROTTLEDOP, or 0 for no limit
+	// (zookeeper.throttled_op_wait_time).
 	OpWait time.Duration
 
-	// Large is how many bytes a request may have before it counts as large. 0: none is large
-	// (zookeeper.largeRequestThreshold).
+	// Large is the size in bytes above which a request counts as large (zookeeper.largeRequestThreshold). With 0, none
+	// does.
 	Large int
-	// MaxLarge is how many bytes all large requests under way may have together. The connection
-	// of one that would exceed it is closed. 0: 100 MiB (zookeeper.largeRequestMaxBytes).
+	// MaxLarge limits the total bytes of the large requests in flight (zookeeper.largeRequestMaxBytes). A request that
+	// would exceed it closes its connection. Default: 100 MiB.
 	MaxLarge int64
 
 	// Connections bounds how fast clients may ask for sessions.
@@ -51,28 +52,26 @@ func (t Throttle) Valid() bool {
 		fraction(r.DropIncrease) && fraction(r.DropDecrease) && fraction(r.DecreaseRatio)
 }
 
-// Rate bounds how fast clients may ask for sessions, new ones and those that they had: each
-// request takes a token out of a bucket, and is refused if the bucket is empty. The zero value
-// bounds nothing. The names in parentheses are those of ZooKeeper's settings, which begin with
-// zookeeper.connection_throttle_.
+// Rate limits how fast clients may open or resume sessions. Each connect request takes a token from a bucket, and is
+// refused if the bucket is empty. The zero value limits nothing. The names in parentheses are ZooKeeper's settings,
+// without their prefix zookeeper.connection_throttle_.
 type Rate struct {
-	// Tokens is how many tokens the bucket holds. 0: no bound (tokens).
+	// Tokens is the size of the bucket, or 0 for no limit (tokens).
 	Tokens int
-	// FillCount tokens are added every FillTime. 0: 1 token (fill_count).
+	// FillCount is how many tokens are added every FillTime (fill_count). Default: 1.
 	FillCount int
-	// FillTime is the time in which FillCount tokens are added. 0: 1 ms (fill_time).
+	// FillTime is the interval at which tokens are added (fill_time). Default: 1 ms.
 	FillTime time.Duration
 
-	// Freeze, if it is not 0, has some requests refused at random before the bucket is empty,
-	// and is the time between two changes of that chance (freeze_time).
+	// Freeze, if not 0, enables random drops before the bucket is empty. It is the time between two changes of the drop
+	// probability (freeze_time).
 	Freeze time.Duration
-	// DropIncrease is added to the chance when the bucket is empty. 0: 0.02 (drop_increase).
+	// DropIncrease is added to that probability when the bucket is empty (drop_increase). Default: 0.02.
 	DropIncrease float64
-	// DropDecrease is taken from the chance when the bucket is full enough, see DecreaseRatio.
-	// 0: 0.002 (drop_decrease).
+	// DropDecrease is subtracted from it when the bucket is nearly full (drop_decrease). Default: 0.002.
 	DropDecrease float64
-	// DecreaseRatio is the fraction of Tokens that may be missing from a bucket that is full
-	// enough (decrease_ratio).
+	// DecreaseRatio is the fraction of Tokens that may be missing from a bucket that counts as nearly full
+	// (decrease_ratio).
 	DecreaseRatio float64
 }
 
@@ -107,8 +106,10 @@ type throttle struct {
 
 	times metrics.Distribution // nanoseconds
 
+	// mu guards the fields below. inFlight never exceeds o.Requests, and writes are queued only while it equals that
+	// limit: leave hands a turn directly to the first write in the queue.
 	mu       sync.Mutex
-	counted  Throttled       // Waits excludes the first write in the queue
+	counts   Throttled       // Waits excludes the first write in the queue
 	inFlight int             // writes that hold a turn
 	queue    []chan struct{} // waiting writes, oldest first; each is closed at its turn
 	since    time.Time       // when queue[0] became the first
@@ -123,7 +124,7 @@ func newThrottle(o Throttle) *throttle {
 func (t *throttle) count(do func(*Throttled)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	do(&t.counted)
+	do(&t.counts)
 }
 
 // fits returns errLarge if there is no room for a request of n bytes
@@ -205,7 +206,7 @@ func (t *throttle) enqueue() chan struct{} {
 func (t *throttle) remove(i int) {
 	if i == 0 {
 		now := time.Now()
-		t.counted.Waits += t.stalls(now)
+		t.counts.Waits += t.stalls(now)
 		t.since = now
 	}
 	t.queue = slices.Delete(t.queue, i, i+1)
@@ -226,19 +227,19 @@ func (t *throttle) wait(c *Conn, start time.Time, ready chan struct{}) error {
 	for {
 		select {
 		case <-ready:
-			return t.outdated(c, start)
+			return t.checkStale(c, start)
 		case <-c.ctx.Done():
 			return errAborted
 		case <-ticker.C:
-			if err := t.outdated(c, start); err != nil {
+			if err := t.checkStale(c, start); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// outdated returns errStale if a write has waited so long that it must be dropped.
-func (t *throttle) outdated(c *Conn, start time.Time) error {
+// checkStale returns errStale if a write has waited so long that it must be dropped.
+func (t *throttle) checkStale(c *Conn, start time.Time) error {
 	if !t.o.KeepStale && t.timedOut(c, start) {
 		return errStale
 	}
@@ -282,7 +283,7 @@ func (t *throttle) leave() {
 func (t *throttle) get(now time.Time) Throttled {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.counted
+	c := t.counts
 	c.Waiting, c.Waits, c.QueueTimes = len(t.queue), c.Waits+t.stalls(now), t.times.Snapshot(now)
 	return c
 }

@@ -28,7 +28,7 @@ type traffic struct {
 	refused  recent[znode.SessionID, Refusal]
 	openings recent[netip.Addr, minute]
 	rejected recent[znode.SessionID, Rejection]
-	logins   recent[applicant, RefusedLogin]
+	logins   recent[loginSource, RefusedLogin]
 }
 
 func (t *traffic) miss(p znode.Path, from netip.Addr, now time.Time) {

@@ -6,10 +6,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Traffic is what clients did that deserves a look. Each list holds at most 256 entries, the
-// latest first.
+// Traffic lists client activity that an operator may want to look at. Each list holds at most 256 entries, the latest
+// first.
 type Traffic struct {
-	// Misses are the znodes that clients looked for and that are not there.
+	// Misses are the paths that clients have read although they do not exist.
 	Misses []Miss
 	// Refused are the sessions that clients asked for and did not get.
 	Refused []Refusal
@@ -39,7 +39,7 @@ type Rejection struct {
 	Last        time.Time // when it was refused
 }
 
-// Miss is a znode that zkserver.Config.Sought chose, and that a client read although it is not there.
+// Miss is a path that zkserver.Config.Sought selects, and that a client has read although it does not exist.
 type Miss struct {
 	Path    znode.Path
 	Address string    // the host of the client that read it last

@@ -8,7 +8,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Inquiry is a getData of a proto.DeparturesPath.
+// This file answers getData for hquorum's virtual paths, which are not znodes. They let a client ask for departures,
+// for the addresses from which HBase's servers connect, and whether the owner of an ephemeral znode is connected.
+
+// Inquiry is a client's request for departures: a getData of a proto.DeparturesPath.
 type Inquiry struct {
 	Cursor uint64
 	Root   znode.Path
@@ -18,8 +21,9 @@ type Inquiry struct {
 	xid proto.Xid
 }
 
-// inquire reports whether p is a proto.DeparturesPath whose root the client may read. If so, answerInquiry is due.
-func (c *Conn) inquire(v *replica.View, h proto.RequestHeader, p znode.Path) bool {
+// beginInquiry reports whether p is a proto.DeparturesPath whose root the client may read. If so, it stores the
+// request, and the reader must call answerInquiry next.
+func (c *Conn) beginInquiry(v *replica.View, h proto.RequestHeader, p znode.Path) bool {
 	cursor, root, ok := proto.ParseDeparturesPath(p)
 	if !ok || c.o.Departures == nil {
 		return false
@@ -32,7 +36,8 @@ func (c *Conn) inquire(v *replica.View, h proto.RequestHeader, p znode.Path) boo
 	return true
 }
 
-// answerInquiry runs outside the replica's lock, so that a long answer delays no change.
+// answerInquiry answers the stored request. It builds the answer outside the replica's lock, so that a long one delays
+// no change.
 func (c *Conn) answerInquiry() {
 	q := *c.inquiry
 	c.inquiry = nil
@@ -46,8 +51,8 @@ func (c *Conn) answerInquiry() {
 	})
 }
 
-// tellOrigins answers a getData of proto.OriginsPath, for the servers whose znodes the client may read.
-func (c *Conn) tellOrigins(v *replica.View, h proto.RequestHeader) {
+// answerOrigins answers a getData of proto.OriginsPath, for the servers whose znodes the client may read.
+func (c *Conn) answerOrigins(v *replica.View, h proto.RequestHeader) {
 	origins := proto.Origins{}
 	for e, arrival := range v.Arrivals() {
 		if n := v.Node(e.Path); n != nil && c.allow(n.ACL, znode.Read) {
@@ -58,15 +63,15 @@ func (c *Conn) tellOrigins(v *replica.View, h proto.RequestHeader) {
 	c.reply(h.Xid, v.Zxid(), proto.OK, proto.GetDataResponse{Data: data}.Append)
 }
 
-// tellOwner answers a getData below proto.OwnerPrefix for the znode at p, to a client that may read that znode.
-func (c *Conn) tellOwner(v *replica.View, h proto.RequestHeader, p znode.Path) {
+// answerOwner answers a getData below proto.OwnerPrefix for the znode at p, to a client that may read that znode.
+func (c *Conn) answerOwner(v *replica.View, h proto.RequestHeader, p znode.Path) {
 	n, code := c.readable(v, p, znode.Read)
 	if n == nil {
 		c.deny(v, h, code)
 		return
 	}
 	state := proto.OwnerAbsent
-	if _, connected := c.owner(v, p, n); connected {
+	if _, connected := c.ownerState(v, p, n); connected {
 		state = proto.OwnerConnected
 	}
 	c.reply(h.Xid, v.Zxid(), proto.OK, proto.GetDataResponse{Data: []byte(state), Stat: n.Stat()}.Append)

@@ -196,7 +196,7 @@ func multi(r proto.MultiRequest) tree.Multi {
 func (r *request) done(out commit.Outcome) {
 	audit.Write(r.c.o.Audit, &r.Request, &out)
 	if errors.Is(out.Result.Err, tree.ErrTooLarge) {
-		r.c.refused(fmt.Errorf("%w, which is %d bytes", errTransaction, r.c.o.Store.Limits().Bytes))
+		r.c.logRefusal(fmt.Errorf("%w, which is %d bytes", errTransaction, r.c.o.Store.Limits().Bytes))
 	}
 	if errors.Is(out.Result.Err, tree.ErrQuotaExceeded) {
 		r.c.noteRejection(errQuota)
@@ -212,7 +212,7 @@ func (c *Conn) answer(h proto.RequestHeader, out *commit.Outcome, start time.Tim
 	if out.Failure() == nil && h.Type != proto.OpCloseSession {
 		c.confirm(start)
 	}
-	c.stats.answered(h, out.Zxid, start)
+	c.stats.recordAnswer(h, out.Zxid, start)
 	switch {
 	case out.Err != nil:
 		c.abort(out.Err) // what the client calls a connection loss

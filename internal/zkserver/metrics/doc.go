@@ -1,5 +1,5 @@
-// Package meter sums up many measurements in little room: how many there were,
-// their sum, and their distribution.
+// Package metrics measures the server cheaply. TimedStore measures the calls to a store. Distribution summarizes many
+// measurements in little memory: their number, their sum, and their quantiles.
 //
 // It promises: a quantile is at most an eighth off; noting a measurement takes some
 // nanoseconds and allocates nothing; a Distribution has some kilobytes, however much

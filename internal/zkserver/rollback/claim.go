@@ -13,22 +13,25 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// Claim is a Loss in which one server believes.
+// This file decides what a server does when it believes that the store has lost writes. It may record the loss only if
+// no other server is serving that store. Otherwise there is a dispute, which the operator must decide.
+
+// Claim is a Loss that one server has noticed, and that may not be real.
 type Claim struct {
 	Loss
 	// Noted means that the store already had a note about the Loss.
 	Noted bool
 
-	st    store.Store
-	gap   []store.Compare // hold while the log lacks the writes
-	alone []store.Compare // each holds once a server's registration is gone
+	st           store.Store
+	stillLacking []store.Compare // these hold as long as the log lacks the writes
+	serversGone  []store.Compare // each holds once a server's registration is gone
 }
 
 // Report leaves a note in the store as soon as the servers that were registered there are gone. A backup contains
 // their registrations, so that takes one lease. If somebody keeps renewing one, the error is a Dispute.
 func (c *Claim) Report(ctx context.Context, limits timeouts.Limits) error {
 	const interval = 250 * time.Millisecond
-	// A server that has not understood the restore stops renewing after limits.Silence.
+	// A server that has not noticed the restore stops renewing after limits.Silence.
 	for end := time.Now().Add(limits.Silence + 2*limits.Lease); time.Now().Before(end); {
 		disputed, err := c.disputed(ctx)
 		if err != nil {
@@ -46,35 +49,37 @@ func (c *Claim) Report(ctx context.Context, limits timeouts.Limits) error {
 
 // disputed reports whether the store has no note about the loss, and one of its servers is still registered.
 func (c *Claim) disputed(ctx context.Context) (bool, error) {
-	for some := range slices.Chunk(c.alone, c.st.Limits().Ops) {
+	for some := range slices.Chunk(c.serversGone, c.st.Limits().Ops) {
 		gone, err := replica.Holds(ctx, c.st, some...)
 		if err != nil {
 			return false, err
 		}
 		if !gone {
-			return replica.Holds(ctx, c.st, c.unnoted())
+			return replica.Holds(ctx, c.st, c.noteMissing())
 		}
 	}
 	return false, nil
 }
 
-// Note makes sure that the store has a note about the loss, whoever else serves it.
+// Note makes sure that the store has a note about the loss, even if other servers are serving it.
 func (c *Claim) Note(ctx context.Context) error {
 	// Every member of etcd evaluates the compares, so one member with a faulty copy cannot end the others' sessions.
-	_, err := c.st.Commit(ctx, store.Txn{Compares: append(slices.Clip(c.gap), c.unnoted()), Ops: []store.Op{c.Put()}})
+	compares := append(slices.Clip(c.stillLacking), c.noteMissing())
+	_, err := c.st.Commit(ctx, store.Txn{Compares: compares, Ops: []store.Op{c.Put()}})
 	if !errors.Is(err, store.ErrConflict) {
 		return err
 	}
-	unnoted, err := replica.Holds(ctx, c.st, c.unnoted())
+	unnoted, err := replica.Holds(ctx, c.st, c.noteMissing())
 	if unnoted {
 		return errors.New("the log in etcd has changed while this server compared it with its own")
 	}
 	return err
 }
 
-func (c *Claim) unnoted() store.Compare { return store.Compare{Key: c.Put().Key} }
+// noteMissing returns a compare that holds while the store has no note about the loss.
+func (c *Claim) noteMissing() store.Compare { return store.Compare{Key: c.Put().Key} }
 
-// ErrDisputed means that other servers keep serving a store that one server takes for a restored one.
+// ErrDisputed means that one server considers the store restored from a backup, while others keep serving it.
 var ErrDisputed = errors.New("this server has seen writes that etcd lacks, but other servers serve that etcd")
 
 // Dispute is ErrDisputed with the Loss that the server claims. Only the operator can decide it.
@@ -99,8 +104,8 @@ func Disputants(disputes map[string]Dispute, accepted []Loss, now time.Time) []s
 	})
 }
 
-// Facts is what a server knows about the store's past. Check fills in the first two fields, which is all that a running
-// server has. The others describe a start.
+// Facts is what a server knows about the store's past. Check fills in the first two fields, and a running server needs
+// no more. The others are set when a server starts.
 type Facts struct {
 	Claim *Claim // the store lacks writes that the server has seen
 	Gone  error  // the store lacks the server's whole tree
@@ -112,13 +117,13 @@ type Facts struct {
 	Required  bool // the operator says that the store has a tree, but no server has served it
 	Imported  bool // the tree comes from a snapshot or a ZooKeeper, or is about to
 	Restored  bool // the operator says that the store was restored
-	Again     bool // the operator said so at the last start, too
+	Again     bool // Restored was set at the last start, too
 }
 
-// Step is what a server does about its own Mark.
+// Step is what a server does after it has compared its Mark with the store.
 type Step int
 
-// A server that starts goes on after Serve and Note, and after a Report that nobody disputes.
+// A starting server continues after Serve and Note, and after a Report that nobody disputes.
 const (
 	Serve  Step = iota
 	Note        // call Claim.Note
@@ -127,17 +132,17 @@ const (
 	Refuse      // the tree is gone
 )
 
-// Decision is a Step, and what follows it if the server goes on.
+// Decision is a Step, and what else the server does if it continues to start.
 type Decision struct {
 	Step     Step
-	Accept   bool // the loss in the server's own Dispute is true
-	Assume   bool // report what Assume returns
-	Leftover bool // no loss explains why the operator still says that the store was restored
+	Accept   bool // record the loss in the server's own Dispute as real
+	Assume   bool // report the Claim that Assume returns
+	Leftover bool // Restored is left over from the last start: no loss explains it
 }
 
 // Decide returns what a server does. Only the operator ends a Dispute: otherwise, a supervisor would restart the server
-// until it happened to find the others away. An operator's repeated word proves nothing to a server with a Mark,
-// because a second restore shows in the Mark.
+// until the others happened to be down. If --restored is still set from the last start, a server with a Mark assumes no
+// new loss, because the Mark would reveal a second restore.
 func Decide(f Facts) Decision {
 	d := Decision{Accept: f.Restored && f.Posted, Assume: f.Restored && (!f.Again || !f.Remembers)}
 	d.Leftover = f.Again && f.Claim == nil && !d.Accept

@@ -22,10 +22,11 @@ func factsOf(has func(letter byte) bool) (f Facts) {
 	return f
 }
 
-// TestDecide walks every state that a server can be in. Exactly one row must match it. In a row, y and n mean that a
-// fact holds or does not, and a dot means either. The columns are: writes are Lacking, the loss is Noted, the tree is
-// Gone, the server has a Mark, Elsewhere, Disputed, Posted, reQuired, Imported, Restored, Again.
-func TestDecide(t *testing.T) {
+// TestDecideMatchesTheTableInEveryState walks every state that a server can be in. Exactly one row must match it. In a
+// row, y and n mean that a fact holds or does not, and a dot means either. The columns are: writes are Lacking, the
+// loss is Noted, the tree is Gone, the server has a Mark, Elsewhere, Disputed, Posted, reQuired, Imported, Restored,
+// Again.
+func TestDecideMatchesTheTableInEveryState(t *testing.T) {
 	rows := map[string]struct {
 		patterns string
 		want     Decision
@@ -82,7 +83,7 @@ func fits(pattern string, has func(letter byte) bool) bool {
 	return true
 }
 
-func TestDisputants(t *testing.T) {
+func TestDisputantsOmitsAcceptedAndOldDisputes(t *testing.T) {
 	now := time.Now()
 	got := Disputants(map[string]Dispute{
 		"open":     {Loss{After: 6, Noticed: now.Add(-time.Hour)}},

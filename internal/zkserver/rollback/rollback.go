@@ -3,7 +3,7 @@
 // A server keeps a Mark of the last record that it has seen. Records leave the log oldest first, so a log that has an
 // earlier record, but not that one, has either lost it or never had it: the server may have seen it in a copy of the
 // store. So the server has only a Claim. If nobody else serves the store, it leaves a note there, and any server that
-// serves the older tree then ends the sessions that have lived through the loss. Decide has the whole table.
+// serves the older tree then ends the sessions from before the loss. Decide has the whole table.
 //
 // The package has no state, and starts no goroutines.
 package rollback
@@ -32,7 +32,7 @@ var (
 	errForeign = errors.New("another tree has replaced this one in etcd")
 )
 
-// Mark is a state that a tree has reached. The zero value claims nothing.
+// Mark identifies the latest state of a tree that a server has seen. The zero value matches any store.
 type Mark struct {
 	// Tree is a fingerprint of the servers' secret, or empty if they have none. It survives etcd's snapshots, but not
 	// hquorum's.
@@ -60,7 +60,7 @@ const Losses notes.Topic[Loss] = "loss"
 
 // Loss describes acknowledged writes that the store no longer has.
 type Loss struct {
-	// After is the last record before them. From and To enclose them.
+	// After is the last record before them. They were made between From and To.
 	After   znode.Zxid `json:"after"`
 	From    time.Time  `json:"from"`
 	To      time.Time  `json:"to"`
@@ -85,7 +85,7 @@ func (l Loss) Put() store.Op { return Losses.Put(fmt.Sprintf("%x", int64(l.After
 // Restores holds a note for each Restore.
 const Restores notes.Topic[Restore] = "restore"
 
-// Restore says that the tree was restored at Time from a snapshot of hquorum's that was Made earlier. Nobody knows
+// Restore records that the tree was restored at Time, from an hquorum snapshot that was taken at Made. It is not known
 // whether writes were lost.
 type Restore struct {
 	Time time.Time `json:"time"`
@@ -95,8 +95,8 @@ type Restore struct {
 // Put returns the op that writes the note of r.
 func (r Restore) Put() store.Op { return Restores.Put(fmt.Sprint(r.Time.UnixMilli()), r) }
 
-// Check returns what st lacks of the state at m. That is nothing if the log is too short to tell. Check writes nothing.
-// st must not hide the checksums.
+// Check finds out whether st has lost the state at m. It finds nothing if the log no longer reaches back that far.
+// Check writes nothing. st must not hide the checksums.
 func Check(ctx context.Context, st store.Store, m Mark) (f Facts, err error) {
 	if m.Zxid == 0 {
 		return f, nil
@@ -128,19 +128,20 @@ func Assume(ctx context.Context, st store.Store) (*Claim, error) {
 	return c.claim(st, c.log[len(c.log)-1], time.Now())
 }
 
-// claim returns the Claim that the writes between the record last and a time are lost, for as long as gap holds.
+// claim returns the Claim that the writes after the record last, up to the time until, are lost. The claim is valid as
+// long as the compares in gap hold.
 func (c contents) claim(st store.Store, last store.KV, until time.Time, gap ...store.Compare) (*Claim, error) {
 	r, err := record.DecodeRecord(last.Value)
 	if err != nil {
 		return nil, err
 	}
-	claim := &Claim{Loss: Loss{After: r.Zxid, To: until, Noticed: time.Now()}, st: st, gap: gap}
+	claim := &Claim{Loss: Loss{After: r.Zxid, To: until, Noticed: time.Now()}, st: st, stillLacking: gap}
 	for _, t := range r.Txns {
 		claim.From = time.UnixMilli(t.Time)
 	}
 	for key := range c.others {
 		if strings.HasPrefix(string(key), record.ServerPrefix) {
-			claim.alone = append(claim.alone, store.Compare{Key: key})
+			claim.serversGone = append(claim.serversGone, store.Compare{Key: key})
 		}
 	}
 	if note, known := c.others[claim.Put().Key]; known {
@@ -200,8 +201,8 @@ func (c contents) upTo(zxid znode.Zxid) (n int) {
 	return n
 }
 
-// complete reports whether the log still begins with the founding of its tree.
-func (c contents) complete() bool {
+// hasFirstRecord reports whether the log still begins with the record that bootstrapped its tree.
+func (c contents) hasFirstRecord() bool {
 	if len(c.log) == 0 {
 		return false
 	}
@@ -221,7 +222,7 @@ func (c contents) lastBefore(m Mark) (*store.KV, error) {
 		return nil, errEmpty
 	case c.unfinished():
 		return nil, nil
-	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]), m.Tree == "" && n == 0 && c.complete():
+	case m.Tree != "" && m.Tree != fingerprint(c.others[record.RelayKey]), m.Tree == "" && n == 0 && c.hasFirstRecord():
 		return nil, errForeign
 	case n > 0 && record.ZxidOf(string(c.log[n-1].Key)) < m.Zxid:
 		return &c.log[n-1], nil

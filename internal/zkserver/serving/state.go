@@ -21,7 +21,7 @@ type Mode int
 // The modes. Only Open has clients that write.
 const (
 	Open    Mode = iota // clients are connected; their answers may wait
-	Away                // clients are sent away, until a probe succeeds and nothing else objects
+	Away                // clients are disconnected, until a probe succeeds and there is no obstacle
 	Copy                // a ZooKeeper serves the tree
 	Copying             // the copy is being made again, so probes mean nothing
 	Retired             // the tree must not be served again
@@ -43,7 +43,7 @@ var (
 	ErrClosed  = errors.New("the server is closed")
 )
 
-// Event is an occasion to decide.
+// Event is something that makes the server decide on its state again.
 type Event int
 
 // The events.
@@ -52,7 +52,7 @@ const (
 	Answered                // a probe has succeeded
 	Failed                  // a probe has failed
 	Left                    // the tree belongs to a ZooKeeper
-	CopyBegins              // somebody has begun to replace the copy
+	CopyBegins              // a new copy of the ZooKeeper's tree has begun
 	CopyEnds
 	Close
 )
@@ -67,7 +67,7 @@ func (s State) Next(e Event, f Facts) State {
 
 // nextMode returns the next Mode and its reason. The first case that applies wins.
 func (s State) nextMode(e Event, f Facts) State {
-	limit := f.limit()
+	limit := f.silenceLimit()
 	switch {
 	case e == Close, s.Mode == Closed:
 		return State{Mode: Closed, Why: ErrClosed}
@@ -79,7 +79,7 @@ func (s State) nextMode(e Event, f Facts) State {
 		return State{Mode: Copying, Why: ErrCopying}
 
 	case e == Failed && (f.Silence >= limit || f.refused()):
-		return away(f.silent())
+		return away(f.silenceError())
 	case e == Answered && s.Mode != Open && f.obstacle() != nil:
 		return away(f.obstacle())
 	case e == Left, e == CopyEnds, e == Answered && f.Copy:
@@ -90,12 +90,12 @@ func (s State) nextMode(e Event, f Facts) State {
 		return s
 
 	case f.Silence >= limit:
-		return away(f.silent())
-	case f.Journal >= timeouts.ForTick(f.Tick).Silence, // that is a single flush
+		return away(f.silenceError())
+	case f.Journal >= timeouts.ForTick(f.Tick).Silence, // the limit for a single flush
 		f.Unleased >= limit, errors.Is(f.Lease, store.ErrNoSpace):
 		return away(f.obstacle())
 	case f.Stopping: // its clients have to move anyway
-		return away(f.doubt())
+		return away(f.cannotAnswer())
 	}
 	return away(f.Withheld)
 }
@@ -108,15 +108,15 @@ func away(why error) State {
 	return State{Mode: Away, Why: why}
 }
 
-// Facts are all that a decision depends on.
+// Facts holds all inputs of a decision.
 type Facts struct {
 	Tick        time.Duration // tickTime
-	Silence     time.Duration // since the oldest unanswered probe
-	Unconfirmed time.Duration // since the replica was last known to be current
-	Unanswered  time.Duration // since the last answer to a probe, however late that came
-	Journal     time.Duration // for which the journal's disk has not answered
-	Unleased    time.Duration // since the lease ended
-	Slack       time.Duration // by which slow disks extend the limit of silence
+	Silence     time.Duration // the time since the oldest unanswered probe
+	Unconfirmed time.Duration // the time since the replica was last known to be current
+	Unanswered  time.Duration // the time since the last answer to a probe, however late that came
+	Journal     time.Duration // how long the journal's disk has not answered
+	Unleased    time.Duration // the time since the lease ended
+	Slack       time.Duration // how much longer the store may be silent, because its disks are slow
 
 	Probe    error // why the last probe failed
 	Lease    error // why the server has no lease
@@ -129,10 +129,11 @@ type Facts struct {
 	Stopping  bool
 }
 
-// limit returns how long the store may be silent.
-func (f Facts) limit() time.Duration { return timeouts.ForTick(f.Tick).Silence + f.Slack }
+// silenceLimit returns how long the store may be silent before clients are disconnected.
+func (f Facts) silenceLimit() time.Duration { return timeouts.ForTick(f.Tick).Silence + f.Slack }
 
-// refused reports whether the store has refused connections for half a tick. Unlike silence, that is evidence.
+// refused reports whether the store has refused connections for half a tick. Unlike silence, that proves that it is
+// down.
 func (f Facts) refused() bool {
 	return f.Silence >= f.Tick/2 && errors.Is(f.Probe, store.ErrUnreachable)
 }
@@ -145,15 +146,15 @@ func (f Facts) obstacle() error {
 	return cmp.Or(f.Withheld, f.Lease)
 }
 
-// doubt returns why the server cannot vouch for its answers, or nil.
-func (f Facts) doubt() error {
+// cannotAnswer returns why answers must wait, or nil: the replica may be stale, or there is an obstacle.
+func (f Facts) cannotAnswer() error {
 	if f.Unconfirmed > timeouts.ForTick(f.Tick).Stale {
-		return f.silent()
+		return f.silenceError()
 	}
 	return f.obstacle()
 }
 
-func (f Facts) silent() error {
+func (f Facts) silenceError() error {
 	return &awayError{f.Unconfirmed.Truncate(time.Second), cmp.Or(f.Probe, errSilent)}
 }
 
@@ -175,42 +176,42 @@ func (e *awayError) Error() string {
 
 func (e *awayError) Unwrap() error { return e.cause }
 
-// Duties are what the other parts of a server do in a State.
+// Duties says what the components of a server do in a State.
 type Duties struct {
 	Health   error // why clients get no answers now
-	Serving  error // the same for operators and load balancers, to whom a late answer is an answer
+	Serving  error // like Health, but nil while the store answers, however late; for load balancers
 	Admits   bool  // clients get sessions
 	ReadOnly bool  // only clients that allow read-only mode get in
-	Ages     bool  // the silence of a client counts
+	Ages     bool  // the silence of a client counts against its session
 	Renews   bool  // the lease is renewed
 	Relays   bool  // the other servers may hand it their writes
 	Sheds    bool  // each client is asked to leave, once
 }
 
-// Duties returns what follows from s.
+// Duties returns what the components must do in the state s, given f.
 func (s State) Duties(f Facts) Duties {
-	open, patient := s.Mode == Open, f
+	open, lenient := s.Mode == Open, f
 	if f.Unanswered <= timeouts.ForTick(f.Tick).Stale {
-		patient.Unconfirmed = 0
+		lenient.Unconfirmed = 0
 	}
 	return Duties{
 		Health:   s.health(f),
-		Serving:  s.health(patient),
+		Serving:  s.health(lenient),
 		Admits:   open,
 		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
-		// A silent store admits nobody, although it may still renew leases: that needs no disk.
+		// No client can resume its session on a silent store, even if it still renews leases, which needs no disk.
 		Ages:   open && f.Silence < f.Tick && f.Listening && !f.Stopping,
-		Renews: f.Silence < f.limit() && f.Withheld == nil,
+		Renews: f.Silence < f.silenceLimit() && f.Withheld == nil,
 		Relays: open && !s.Aside,
 		Sheds:  s.Aside,
 	}
 }
 
-// health returns Duties.Health. A server that has stepped aside says that it is slow, so late answers are no news. If
-// it cannot answer at all, the fault is its own and not the quorum's.
+// health returns Duties.Health. A server that has stepped aside is already known to be slow, so late answers are not
+// reported as an error. If it cannot answer at all, the error blames this server and not the quorum.
 func (s State) health(f Facts) error {
 	if f.Aside == nil {
-		return cmp.Or(s.Why, f.doubt())
+		return cmp.Or(s.Why, f.cannotAnswer())
 	}
 	if why := cmp.Or(s.Why, f.obstacle()); why != nil {
 		return fmt.Errorf("%w, and %w", f.Aside, why)

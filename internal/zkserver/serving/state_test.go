@@ -44,9 +44,9 @@ func allFacts() []Facts {
 	return all
 }
 
-// TestWalk takes every step from every state that can be reached. In package shim, TestAdvertisedIsAdmitted checks that
-// real clients get what the duties say.
-func TestWalk(t *testing.T) {
+// TestNoReachableStepBreaksARule takes every step from every state that can be reached. In package zkserver,
+// TestAdvertisedIsAdmitted checks that real clients get what the duties say.
+func TestNoReachableStepBreaksARule(t *testing.T) {
 	reached, facts := []State{{}}, allFacts()
 	for i := 0; i < len(reached); i++ {
 		for name, e := range events {
@@ -112,10 +112,11 @@ var (
 	}
 )
 
-// TestScenarios runs the files in testdata. Each command is an event, and its arguments are the facts that differ from
-// those of a healthy server. With disks=(own,other,…), a memberstatus.Race first compares the delays of the servers that
-// serve, out of three. Its verdict stays until the next comparison. Update the files with -rewrite.
-func TestScenarios(t *testing.T) {
+// TestScenariosMatchTheirGoldenFiles runs the files in testdata. Each command is an event, and its arguments are the
+// facts that differ from those of a healthy server. With disks=(own,other,…), a memberstatus.Race first compares the
+// delays of the servers that serve, out of three. Its verdict stays until the next comparison. Update the files with
+// -rewrite.
+func TestScenariosMatchTheirGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var state State
 		var race memberstatus.Race

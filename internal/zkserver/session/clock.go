@@ -7,23 +7,28 @@ import (
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 )
 
-// grace limits how far stalls of the store extend one silence of a client. A slow store stalls all the time.
+// This file decides which part of a client's silence counts against its session. Time in which the store did not answer
+// is excused, because the client could not have been served. A server that has stepped aside excuses less, and asks its
+// clients to move.
+
+// grace limits how far stalls of the store can extend one silence of a client. Without a limit, a session would never
+// expire on a slow store, which stalls all the time.
 type grace struct {
-	heard int64 // identifies the silence
-	used  time.Duration
-	final bool // it was excused while the server stood aside
+	lastHeard         int64         // the session's lastHeard when this silence began
+	used              time.Duration // by how much short gaps have extended it
+	excusedWhileAside bool          // it was excused while the server had stepped aside
 }
 
 // currentGrace returns the grace of the session's current silence. The caller holds Manager.mu.
-func (o *owned) currentGrace() *grace {
-	if heard := o.heard.Load(); heard != o.grace.heard {
-		o.grace = grace{heard: heard}
+func (o *ownedSession) currentGrace() *grace {
+	if heard := o.lastHeard.Load(); heard != o.grace.lastHeard {
+		o.grace = grace{lastHeard: heard}
 	}
 	return &o.grace
 }
 
-// extend returns how much of a gap in the service does not count against a session. Together, short gaps extend it
-// by its timeout, or by the limit of silence if that is more. A longer gap is an outage, and never counts.
+// extend returns how much of a gap in the service does not count against a session. All short gaps together extend it
+// by at most its timeout, or by timeouts.Silence if that is more. A longer gap is an outage, and is excused in full.
 func (g *grace) extend(gap, timeout time.Duration) time.Duration {
 	if gap < timeouts.Silence {
 		gap = min(gap, max(timeout, timeouts.Silence)-g.used)
@@ -39,15 +44,15 @@ func (g *grace) extend(gap, timeout time.Duration) time.Duration {
 func (m *Manager) storeTimeout() time.Duration { return min(m.o.Min/3, 4*maxTick) }
 
 // storeAnswers reports whether the store has answered recently. The caller holds m.mu.
-func (m *Manager) storeAnswers() bool { return time.Since(m.answered) <= m.storeTimeout() }
+func (m *Manager) storeAnswers() bool { return time.Since(m.storeAnsweredAt) <= m.storeTimeout() }
 
 // storeAnswered records that clients could be served at the given time, and reports whether that time is
 // recent. A long gap since the previous call extends the sessions, because their clients could not
 // be heard or answered.
 func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	m.mu.Lock()
-	silence, sessions := max(at.Sub(m.answered), 0), len(m.owned)
-	m.answered = m.answered.Add(silence)
+	silence, sessions := max(at.Sub(m.storeAnsweredAt), 0), len(m.owned)
+	m.storeAnsweredAt = m.storeAnsweredAt.Add(silence)
 	long := silence > m.storeTimeout()
 	if long {
 		m.unserved += silence
@@ -65,7 +70,7 @@ func (m *Manager) storeAnswered(at time.Time) (recent bool) {
 	if long {
 		log := m.o.Log
 		if silence < timeouts.Silence { // a slow store stalls all the time
-			log = log.Sample(&m.stalls)
+			log = log.Sample(&m.stallSampler)
 		}
 		log.Warn().Dur("silence", silence.Round(time.Millisecond)).Int("sessions", sessions).
 			Msg("no client could be served for a while: sessions are extended by that time")
@@ -80,7 +85,7 @@ func (m *Manager) Unserved() time.Duration {
 	if m.storeAnswers() {
 		return m.unserved
 	}
-	return m.unserved + time.Since(m.answered)
+	return m.unserved + time.Since(m.storeAnsweredAt)
 }
 
 // Refresh restarts the timeouts of all sessions. Call it when clients are admitted again after they were
@@ -96,17 +101,18 @@ func (m *Manager) Refresh() {
 
 var errAskedToLeave = errors.New("session: the client is asked to move to a faster server")
 
-// StandAside says whether a faster majority serves. Call it several times a second, from one goroutine at a time.
+// StandAside sets whether this server has stepped aside, because a faster majority is serving. Call it several times a
+// second, from one goroutine at a time.
 //
-// When that begins, the sessions get a full timeout. Each is then disconnected once: a client that comes back has no
-// better server, and stays.
+// When the server steps aside, its sessions get a full timeout. Each is then disconnected once: a client that comes
+// back has no better server, and stays.
 func (m *Manager) StandAside(aside bool) {
 	was := m.aside.Swap(aside)
 	switch {
 	case aside && !was:
 		m.Refresh()
 	case was && !aside:
-		m.asked.Clear()
+		m.askedToLeave.Clear()
 	}
 	if !aside {
 		return
@@ -116,7 +122,7 @@ func (m *Manager) StandAside(aside bool) {
 	}
 }
 
-// StandsAside returns what StandAside was last told.
+// StandsAside returns the value that was last passed to StandAside.
 func (m *Manager) StandsAside() bool { return m.aside.Load() }
 
 // askToLeave returns the connections to close now, and gives their clients a full timeout to move. It spares a new
@@ -126,27 +132,27 @@ func (m *Manager) askToLeave() (conns []Conn) {
 	defer m.mu.Unlock()
 	now := m.now()
 	for id, o := range m.owned {
-		_, asked := m.asked.Load(id)
-		if asked || o.conn == nil || now-o.bound < m.o.StoreTimeout {
+		_, asked := m.askedToLeave.Load(id)
+		if asked || o.conn == nil || now-o.boundAt < m.o.StoreTimeout {
 			continue
 		}
-		m.asked.Store(id, nil)
-		o.excused = now
+		m.askedToLeave.Store(id, nil)
+		o.excusedUntil = now
 		conns = append(conns, o.conn)
 	}
 	return conns
 }
 
 // excuse stops counting a session's silence up to the given time, if it is excusable. The caller holds m.mu.
-func (m *Manager) excuse(o *owned, until time.Duration) {
+func (m *Manager) excuse(o *ownedSession, until time.Duration) {
 	if m.excusable(o) {
 		g := o.currentGrace()
-		o.excused, g.final = until, g.final || m.aside.Load()
+		o.excusedUntil, g.excusedWhileAside = until, g.excusedWhileAside || m.aside.Load()
 	}
 }
 
-// excusable reports whether a stall may extend a session. A server that stands aside stalls all the time, so it
-// excuses each silence only once. That once covers a stall of the whole quorum. The caller holds m.mu.
-func (m *Manager) excusable(o *owned) bool {
-	return !m.aside.Load() || !o.grace.final || o.grace.heard != o.heard.Load()
+// excusable reports whether a stall may extend a session. A server that has stepped aside stalls all the time, so it
+// excuses each silence only once. That is enough to cover a stall of the whole quorum. The caller holds m.mu.
+func (m *Manager) excusable(o *ownedSession) bool {
+	return !m.aside.Load() || !o.grace.excusedWhileAside || o.grace.lastHeard != o.lastHeard.Load()
 }

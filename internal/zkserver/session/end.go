@@ -17,6 +17,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file ends sessions in the special cases: after a crash, at an operator's request, after the store has lost
+// writes, and when a session has too many ephemeral znodes for one record.
+
 // EndCrashed expires a session early because its client's process died at the given time. The session may
 // belong to this server, or to a server that is considered dead. EndCrashed does nothing if this server has
 // heard from the client since then, or if the session's epoch has changed.
@@ -28,12 +31,13 @@ func (m *Manager) EndCrashed(id znode.SessionID, epoch int64, died time.Time) {
 	s := Session{ID: id, Epoch: epoch}
 	m.mu.Lock()
 	o := m.owned[id]
-	if !m.storeAnswers() || o != nil && (o.conn != nil || o.ending || o.closing || m.start.Add(time.Duration(o.heard.Load())).After(died)) {
+	if !m.storeAnswers() || o != nil &&
+		(o.conn != nil || o.ending || o.closing || m.start.Add(time.Duration(o.lastHeard.Load())).After(died)) {
 		m.mu.Unlock()
 		return
 	}
 	if o != nil {
-		o.ending, o.again, s = true, m.now()+retryDelay, o.Session
+		o.ending, o.retryAt, s = true, m.now()+retryDelay, o.Session
 	}
 	m.mu.Unlock()
 
@@ -42,9 +46,10 @@ func (m *Manager) EndCrashed(id znode.SessionID, epoch int64, died time.Time) {
 		end, done = m.closeRequest(s, true), m.expiryDone(o, s)
 	}
 	end.Heard = died.UnixMilli()
-	m.o.Log.Warn().Str("session", id.Hex()).Str("client", end.Address).Dur("after", time.Since(died).Round(time.Millisecond)).
+	m.o.Log.Warn().Str("session", id.Hex()).Str("client", end.Address).
+		Dur("after", time.Since(died).Round(time.Millisecond)).
 		Int32("timeout_ms", rec.Timeout).Msg("session ends: its client's process has crashed")
-	m.end(s, end, func(out commit.Outcome) {
+	m.submitEnd(s, end, func(out commit.Outcome) {
 		if out.Failure() == nil {
 			m.crashed.Add(1)
 		}
@@ -59,7 +64,7 @@ func (m *Manager) EndByOperator(ctx context.Context, s Session, heard time.Time,
 	request := m.request(s, tree.CloseSession{ID: s.ID, Expired: true, Connected: true, Heard: heard.UnixMilli()})
 	request.From = tree.FromOperator + by
 	ended := make(chan error, 1)
-	err := m.close(ctx, request, func(out commit.Outcome) {
+	err := m.submitClose(ctx, request, func(out commit.Outcome) {
 		m.countExpired(out)
 		ended <- out.Failure()
 	})
@@ -93,8 +98,8 @@ func (m *Manager) countExpired(out commit.Outcome) {
 	}
 }
 
-// RefuseOutdated takes the place of Resume for a client that has seen writes that the tree lacks. It ends the session,
-// and returns ErrExpired. With any other error the session may live on.
+// RefuseOutdated is called instead of Resume for a client that has seen writes that the tree lacks. It ends the
+// session, and returns ErrExpired. With any other error the session may live on.
 func (m *Manager) RefuseOutdated(ctx context.Context, id znode.SessionID, password []byte) error {
 	if _, err := m.authenticate(ctx, id, password); err != nil {
 		return err
@@ -112,7 +117,7 @@ func (m *Manager) EndOutdated(ctx context.Context, id znode.SessionID, by string
 		end := tree.CloseSession{ID: id, Expired: true, Orphaned: true}
 		request := m.request(Session{ID: id, Epoch: rec.Epoch}, end)
 		request.From = tree.FromOperator + by
-		if err := m.close(m.ctx, request, func(out commit.Outcome) { ended <- out.Err }); err != nil {
+		if err := m.submitClose(m.ctx, request, func(out commit.Outcome) { ended <- out.Err }); err != nil {
 			return err
 		}
 		if err := <-ended; err != nil {
@@ -126,24 +131,25 @@ func (m *Manager) EndOutdated(ctx context.Context, id znode.SessionID, by string
 }
 
 const (
-	// maxStep is how many ephemeral znodes one step deletes at most.
-	maxStep = 1 << 13
-	// stepTimeout is how long a session that is ending may lose no znode, before another server continues.
+	// maxZnodesPerStep is how many ephemeral znodes one step deletes at most.
+	maxZnodesPerStep = 1 << 13
+	// stepTimeout is how long the deletion of an ending session's znodes may make no progress before another server
+	// continues it.
 	stepTimeout = 2 * time.Second
 )
 
-// startDismantling runs dismantle in the background, and calls done with its outcome.
-func (m *Manager) startDismantling(end tree.Request, done func(commit.Outcome)) {
+// startClosingInSteps runs closeInSteps in the background, and calls done with its outcome.
+func (m *Manager) startClosingInSteps(end tree.Request, done func(commit.Outcome)) {
 	m.mu.Lock()
 	closed := m.ctx.Err() != nil
 	if !closed {
-		m.dismantling[end.Session]++
+		m.closingInSteps[end.Session]++
 		m.running.Go(func() {
-			done(m.dismantle(end))
+			done(m.closeInSteps(end))
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			if m.dismantling[end.Session]--; m.dismantling[end.Session] == 0 {
-				delete(m.dismantling, end.Session)
+			if m.closingInSteps[end.Session]--; m.closingInSteps[end.Session] == 0 {
+				delete(m.closingInSteps, end.Session)
 			}
 		})
 	}
@@ -153,10 +159,10 @@ func (m *Manager) startDismantling(end tree.Request, done func(commit.Outcome)) 
 	}
 }
 
-// dismantle carries out a CloseSession that is too large for one record. It marks the session as ending, deletes its
-// znodes in steps, and removes it. Only the first step can fail: after that, dismantle persists until Close.
-func (m *Manager) dismantle(end tree.Request) commit.Outcome {
-	for most, begun := maxStep, false; ; {
+// closeInSteps carries out a CloseSession that is too large for one record. It marks the session as ending, deletes its
+// znodes in steps, and removes it. Only the first step can fail: after that, it retries until Close.
+func (m *Manager) closeInSteps(end tree.Request) commit.Outcome {
+	for most, begun := maxZnodesPerStep, false; ; {
 		var rec *record.Session
 		var left int
 		m.o.Replica.View(func(v *replica.View) { rec, left = v.Session(end.Session), len(v.Ephemerals(end.Session)) })
@@ -177,7 +183,7 @@ func (m *Manager) dismantle(end tree.Request) commit.Outcome {
 		switch err := out.Failure(); {
 		case err == nil:
 			m.o.Ended(end.Session, &out)
-			most, begun = min(2*most, maxStep), true
+			most, begun = min(2*most, maxZnodesPerStep), true
 		case !begun || m.ctx.Err() != nil:
 			return out
 		case errors.Is(err, tree.ErrTooLarge) && min(most, left) > 1:

@@ -11,8 +11,11 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/tree"
 )
 
+// This file ends this server's sessions in the two ordinary ways: the client closes the session, or is silent for its
+// timeout. One goroutine, expiryLoop, sleeps until the next session is due.
+
 const (
-	idleInterval    = time.Hour            // in effect forever: expireAll is woken earlier
+	idleInterval    = time.Hour            // in effect forever: expiryLoop is woken earlier
 	retryDelay      = time.Second          // after an expiry that the store did not accept
 	minScanInterval = 5 * time.Millisecond // between two scans while sessions expire
 )
@@ -24,7 +27,7 @@ const (
 // An error means that the request was not submitted.
 func (m *Manager) End(ctx context.Context, s Session, done func(commit.Outcome)) error {
 	m.setClosing(s, true)
-	err := m.close(ctx, m.request(s, m.closeRequest(s, false)), func(out commit.Outcome) {
+	err := m.submitClose(ctx, m.request(s, m.closeRequest(s, false)), func(out commit.Outcome) {
 		if out.Failure() != nil {
 			m.setClosing(s, false)
 		} else {
@@ -52,18 +55,19 @@ func (m *Manager) closeRequest(s Session, expired bool) tree.CloseSession {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if o := m.owned[s.ID]; o != nil && o.Epoch == s.Epoch {
-		ago := m.now() - time.Duration(o.heard.Load())
+		ago := m.now() - time.Duration(o.lastHeard.Load())
 		end.Connected, end.Address, end.Heard = o.conn != nil, o.address, time.Now().Add(-ago).UnixMilli()
 		end.Silence = int32(o.silence.longest().Milliseconds())
 	}
 	return end
 }
 
-// close submits a CloseSession, and calls done when the session and all its znodes are gone, or the attempt has failed.
-func (m *Manager) close(ctx context.Context, end tree.Request, done func(commit.Outcome)) error {
+// submitClose submits a CloseSession. It calls done when the session and all its znodes are gone, or the attempt has
+// failed.
+func (m *Manager) submitClose(ctx context.Context, end tree.Request, done func(commit.Outcome)) error {
 	return m.o.Committer.Submit(ctx, &commit.Write{Request: end, Done: func(out commit.Outcome) {
 		if errors.Is(out.Failure(), tree.ErrTooLarge) {
-			m.startDismantling(end, done)
+			m.startClosingInSteps(end, done)
 			return
 		}
 		m.o.Ended(end.Session, &out)
@@ -71,8 +75,8 @@ func (m *Manager) close(ctx context.Context, end tree.Request, done func(commit.
 	}})
 }
 
-// expireAll expires sessions until Close.
-func (m *Manager) expireAll() {
+// expiryLoop expires sessions until Close.
+func (m *Manager) expiryLoop() {
 	for next := time.Duration(0); ; {
 		select {
 		case <-time.After(next):
@@ -91,7 +95,7 @@ func (m *Manager) expireAll() {
 // expiry is a session to expire. s is its state when it became due, so a session that is resumed in the
 // meantime no longer matches.
 type expiry struct {
-	o *owned
+	o *ownedSession
 	s Session
 }
 
@@ -102,14 +106,14 @@ func (m *Manager) dueSessions() ([]expiry, time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	m.next = now + idleInterval
+	m.nextScan = now + idleInterval
 	m.paused = !m.storeAnswers()
 	var silent []expiry
 	for _, o := range m.owned {
 		if m.paused && m.excusable(o) {
-			continue // keepAlive wakes expireAll
+			continue // keepAlive wakes expiryLoop
 		}
-		due := max(o.silentSince()+o.Timeout, o.again)
+		due := max(o.silentSince()+o.Timeout, o.retryAt)
 		switch {
 		case due > now:
 		case o.conn != nil && o.conn.Busy():
@@ -118,21 +122,21 @@ func (m *Manager) dueSessions() ([]expiry, time.Duration) {
 			due = now + o.Timeout
 		default:
 			due = now + retryDelay
-			if o.again = due; !o.ending && !o.closing {
+			if o.retryAt = due; !o.ending && !o.closing {
 				o.ending = true
 				silent = append(silent, expiry{o, o.Session})
 			}
 		}
-		m.next = min(m.next, due)
+		m.nextScan = min(m.nextScan, due)
 	}
 	if len(silent) > 0 { // if many clients have died, expire them in groups
-		m.next = max(m.next, now+minScanInterval)
+		m.nextScan = max(m.nextScan, now+minScanInterval)
 	}
 	slices.SortFunc(silent, func(a, b expiry) int { return cmp.Compare(a.s.ID, b.s.ID) })
-	return silent, m.next - now
+	return silent, m.nextScan - now
 }
 
-// wakeExpiry makes expireAll scan the sessions again.
+// wakeExpiry makes expiryLoop scan the sessions again.
 func (m *Manager) wakeExpiry() {
 	select {
 	case m.wake <- struct{}{}:
@@ -141,19 +145,20 @@ func (m *Manager) wakeExpiry() {
 }
 
 // expire ends a session that dueSessions returned.
-func (m *Manager) expire(o *owned, s Session) {
+func (m *Manager) expire(o *ownedSession, s Session) {
 	end := m.closeRequest(s, true)
 	// Log only the first attempt for each deadline.
-	if deadline := time.Duration(o.heard.Load()) + s.Timeout; deadline != o.loggedDeadline {
+	if deadline := time.Duration(o.lastHeard.Load()) + s.Timeout; deadline != o.loggedDeadline {
 		o.loggedDeadline = deadline
 		m.o.Log.Info().Str("session", s.ID.Hex()).Dur("timeout", s.Timeout).
-			Str("client", end.Address).Dur("silence", time.Since(time.UnixMilli(end.Heard)).Round(time.Millisecond)).Msg("session expires")
+			Str("client", end.Address).Dur("silence", time.Since(time.UnixMilli(end.Heard)).Round(time.Millisecond)).
+			Msg("session expires")
 	}
-	m.end(s, end, m.expiryDone(o, s))
+	m.submitEnd(s, end, m.expiryDone(o, s))
 }
 
 // expiryDone returns the callback that handles the outcome of expiring s.
-func (m *Manager) expiryDone(o *owned, s Session) func(commit.Outcome) {
+func (m *Manager) expiryDone(o *ownedSession, s Session) func(commit.Outcome) {
 	return func(out commit.Outcome) {
 		switch {
 		case errors.Is(out.Result.Err, tree.ErrSessionExpired):
@@ -171,9 +176,9 @@ func (m *Manager) expiryDone(o *owned, s Session) func(commit.Outcome) {
 	}
 }
 
-// end ends a session without a request from its client, and calls done with the outcome.
-func (m *Manager) end(s Session, op tree.CloseSession, done func(commit.Outcome)) {
-	if err := m.close(m.ctx, m.request(s, op), done); err != nil {
+// submitEnd ends a session without a request from its client, and calls done with the outcome.
+func (m *Manager) submitEnd(s Session, op tree.CloseSession, done func(commit.Outcome)) {
+	if err := m.submitClose(m.ctx, m.request(s, op), done); err != nil {
 		done(commit.Outcome{Err: err})
 	}
 }

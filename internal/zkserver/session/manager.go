@@ -46,64 +46,85 @@ type Options struct {
 
 // Manager keeps the sessions that this server owns.
 type Manager struct {
+	// These do not change after New.
 	o     Options
 	tick  time.Duration // the interval between lease renewals
-	start time.Time     // the origin of owned.heard
-	ids   atomic.Int64
+	start time.Time     // the origin of now: every time.Duration that denotes a moment counts from here
+
+	ids atomic.Int64 // the last session id that was used; it only grows
 	// periodStart is when the current period for measuring silence began. Only keepAlive uses it.
 	periodStart time.Duration
 
-	opened, expired, crashed, closed atomic.Int64
-	stalls                           zerolog.BurstSampler // limits the log lines about short gaps in the service
+	opened, expired, crashed, closed atomic.Int64         // see Counts
+	stallSampler                     zerolog.BurstSampler // limits the log lines about short gaps in the service
 
-	// These need no lock, so that a goroutine that hangs cannot keep the server from noticing that it is dead.
-	leased        timeouts.Mark         // patience.Margin before the lease may end
+	// These are read without a lock, so that a goroutine that hangs cannot keep the server from noticing that it is
+	// dead. leasedUntil and registrations only grow, and only under mu. A new registration raises registrations first.
+	leasedUntil   timeouts.Mark         // timeouts.Margin before the lease may end
 	registrations atomic.Int64          // see Registration
 	aside         atomic.Bool           // see StandAside
-	refused       atomic.Pointer[error] // why the last renewal failed
+	renewErr      atomic.Pointer[error] // why the last renewal failed; it points to nil after a success
+	// askedToLeave has the IDs of the live sessions that were asked to leave since the server stepped aside.
+	askedToLeave sync.Map
 
-	mu       sync.RWMutex
-	owned    map[znode.SessionID]*owned
-	next     time.Duration // when expireAll scans the sessions again
-	paused   bool          // expireAll is waiting for the store to answer
-	answered time.Time     // when the store last accepted a renewal
-	unserved time.Duration // the sum of the long gaps between those times
-	// registered is this server's registration. servers holds the announcements that it last saw.
-	registered registration
-	servers    map[string]string
-	orphans    map[znode.SessionID]*orphan
-	// dismantling counts the calls of dismantle that are in progress.
-	dismantling map[znode.SessionID]int
-	// asked has the IDs of the living sessions that were asked to leave since the server stepped aside.
-	asked sync.Map
+	// mu guards the next group of fields, and the sessions and orphans in it. It may be taken under the replica's lock,
+	// and is not held while a connection is kicked.
+	mu sync.RWMutex
+	// owned holds this server's sessions. Only add inserts one, after the log has made this server its owner, and only
+	// drop removes one. The log has the last word: an entry may be out of date, but its requests then fail.
+	owned    map[znode.SessionID]*ownedSession
+	nextScan time.Duration // when expiryLoop scans the sessions again, unless it is woken
+	paused   bool          // expiryLoop is waiting for the store to answer
+	// storeAnsweredAt is when the store last accepted a renewal while clients could be served. It never moves back.
+	storeAnsweredAt time.Time
+	unserved        time.Duration // the sum of the long gaps between those times
+	registered      registration  // this server's current registration
+	// servers holds the announcements of the live servers, and orphans the sessions that no server keeps, both as of
+	// the last call of endOrphans. Only keepAlive calls that.
+	servers map[string]string
+	orphans map[znode.SessionID]*orphan
+	// closingInSteps counts the calls of closeInSteps that are in progress. It has no entry of 0.
+	closingInSteps map[znode.SessionID]int
 
-	wake        chan struct{} // makes expireAll scan again
+	// The channels have capacity 1.
+	wake        chan struct{} // makes expiryLoop scan again
 	renewNow    chan struct{} // makes keepAlive renew before its next tick
-	registering chan struct{} // has an element while the server registers again
+	registering chan struct{} // is full while the server registers again
 	ctx         context.Context
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
 }
 
-// owned is a session of this server. Manager.mu guards all fields except heard and silence.
-type owned struct {
+// ownedSession is a session of this server. Manager.mu guards all fields except lastHeard and silence, which are
+// atomic, and loggedDeadline. Its moments are measured by Manager.now.
+//
+// The session does not time out before silentSince plus its Timeout, or while its connection is Busy.
+type ownedSession struct {
+	// Session changes when the client resumes the session here, or its connection reclaims it. A decision to end the
+	// session carries the Epoch at which it was made, and has no effect at any other.
 	Session
-	heard          atomic.Int64  // when the client was last heard from, in nanoseconds since Manager.start
-	excused        time.Duration // silence until then does not count, because the store was unreachable
-	grace          grace
-	silence        silence
-	address        string        // of the last connection
-	conn           Conn          // nil if there is none
-	bound          time.Duration // when it got that connection
-	registration   int64         // the Registration at which this server got the session
+	registration int64 // the Manager.Registration under which the session got its Epoch
+
+	lastHeard    atomic.Int64  // when the client was last heard from
+	excusedUntil time.Duration // silence until then does not count, because the server could not serve the client
+	grace        grace
+	silence      silence
+
+	conn    Conn          // the session's only connection, or nil; the one that it replaces is kicked
+	address string        // of the last connection
+	boundAt time.Duration // when it got that connection
+
+	// No expiry is started while ending or closing is set.
 	ending         bool          // its expiry is in progress
 	closing        bool          // its client's closeSession is in progress
-	again          time.Duration // when its expiry is retried
-	loggedDeadline time.Duration // the missed deadline that was last logged; only expireAll uses it
+	retryAt        time.Duration // when its expiry is retried
+	loggedDeadline time.Duration // the missed deadline that was last logged; only expiryLoop uses it
 }
 
 // silentSince returns the time from which the session's timeout counts. The caller holds Manager.mu.
-func (o *owned) silentSince() time.Duration { return max(time.Duration(o.heard.Load()), o.excused) }
+func (o *ownedSession) silentSince() time.Duration {
+	return max(time.Duration(o.lastHeard.Load()), o.excusedUntil)
+}
 
 // New returns a Manager. The replica must be loaded.
 func New(o Options) *Manager {
@@ -119,9 +140,10 @@ func New(o Options) *Manager {
 		o.Ended = func(znode.SessionID, *commit.Outcome) {}
 	}
 	m := &Manager{
-		stalls: zerolog.BurstSampler{Burst: 1, Period: 5 * time.Minute},
-		o:      o, tick: max(min(o.Min/6, maxTick), time.Millisecond), start: time.Now(), answered: time.Now(),
-		owned: map[znode.SessionID]*owned{}, dismantling: map[znode.SessionID]int{},
+		stallSampler: zerolog.BurstSampler{Burst: 1, Period: 5 * time.Minute},
+		o:            o, tick: max(min(o.Min/6, maxTick), time.Millisecond),
+		start: time.Now(), storeAnsweredAt: time.Now(),
+		owned: map[znode.SessionID]*ownedSession{}, closingInSteps: map[znode.SessionID]int{},
 		wake: make(chan struct{}, 1), renewNow: make(chan struct{}, 1), registering: make(chan struct{}, 1),
 	}
 	m.ids.Store(firstID())
@@ -132,7 +154,7 @@ func New(o Options) *Manager {
 // Close stops the goroutines. The sessions live on: their clients can resume them, here or on another server,
 // within their timeouts.
 func (m *Manager) Close() error {
-	m.mu.Lock() // startDismantling must not add a goroutine during the wait
+	m.mu.Lock() // startClosingInSteps must not add a goroutine during the wait
 	m.cancel()
 	m.mu.Unlock()
 	m.running.Wait()
@@ -144,7 +166,7 @@ func (m *Manager) Touch(id znode.SessionID) {
 	m.mu.RLock()
 	if s := m.owned[id]; s != nil {
 		now := int64(m.now())
-		s.silence.note(now - max(s.heard.Swap(now), int64(s.excused)))
+		s.silence.note(now - max(s.lastHeard.Swap(now), int64(s.excusedUntil)))
 	}
 	m.mu.RUnlock()
 }
@@ -162,7 +184,7 @@ func (m *Manager) Bind(s Session, c Conn) error {
 		return ErrMoved
 	}
 	before := o.conn
-	o.conn, o.address, o.bound = c, c.Address(), m.now()
+	o.conn, o.address, o.boundAt = c, c.Address(), m.now()
 	m.mu.Unlock()
 	if before != nil && before != c {
 		before.Kick(ErrMoved)
@@ -196,7 +218,9 @@ type Counts struct {
 
 // Counts returns the current counts.
 func (m *Manager) Counts() Counts {
-	return Counts{Opened: m.opened.Load(), Expired: m.expired.Load(), Crashed: m.crashed.Load(), Closed: m.closed.Load()}
+	return Counts{
+		Opened: m.opened.Load(), Expired: m.expired.Load(), Crashed: m.crashed.Load(), Closed: m.closed.Load(),
+	}
 }
 
 // Each calls f for every session that this server owns, in no particular order. It holds no lock during the calls.
@@ -224,7 +248,7 @@ func (m *Manager) Info(id znode.SessionID) (info Info, ok bool) {
 	return o.info(m.now()), true
 }
 
-func (o *owned) info(now time.Duration) Info {
+func (o *ownedSession) info(now time.Duration) Info {
 	return Info{
 		Session: o.Session, Heard: now - o.silentSince(), Silence: o.silence.longest(),
 		Address: o.address, Connected: o.conn != nil,
@@ -235,7 +259,7 @@ func (o *owned) info(now time.Duration) Info {
 // may be called while the replica is locked, or afterwards.
 func (m *Manager) OnSession(id znode.SessionID, s *record.Session) {
 	if s == nil {
-		m.asked.Delete(id)
+		m.askedToLeave.Delete(id)
 	}
 	m.mu.RLock()
 	o := m.owned[id]
@@ -244,14 +268,14 @@ func (m *Manager) OnSession(id znode.SessionID, s *record.Session) {
 		epoch = o.Epoch
 	}
 	m.mu.RUnlock()
-	if reason := m.lost(s, epoch); o != nil && reason != nil {
+	if reason := m.whyLost(s, epoch); o != nil && reason != nil {
 		m.drop(o, epoch, reason)
 	}
 }
 
-// lost returns why this server, which owned a session at epoch, has lost it now that its record is s. It
+// whyLost returns why this server, which owned a session at epoch, has lost it now that its record is s. It
 // returns nil if the server still owns the session.
-func (m *Manager) lost(s *record.Session, epoch int64) error {
+func (m *Manager) whyLost(s *record.Session, epoch int64) error {
 	switch {
 	case s == nil || s.Ending():
 		return ErrExpired
@@ -262,7 +286,7 @@ func (m *Manager) lost(s *record.Session, epoch int64) error {
 }
 
 // drop removes o and kicks its connection, unless its epoch has changed.
-func (m *Manager) drop(o *owned, epoch int64, reason error) {
+func (m *Manager) drop(o *ownedSession, epoch int64, reason error) {
 	m.mu.Lock()
 	if m.owned[o.ID] != o || o.Epoch != epoch {
 		m.mu.Unlock()
@@ -279,17 +303,18 @@ func (m *Manager) drop(o *owned, epoch int64, reason error) {
 	}
 }
 
-// add records that the log has made this server the owner of s, as it had asked during a registration.
+// add records that the log has made this server the owner of s, and kicks the session's previous connection.
+// registration is the value of Registration when the server submitted that request.
 func (m *Manager) add(s Session, registration int64) {
 	m.mu.Lock()
 	o := m.owned[s.ID]
 	if o == nil {
-		o = &owned{}
+		o = &ownedSession{}
 		m.owned[s.ID] = o
 	}
 	now := m.now()
-	o.Session, o.registration, o.ending, o.closing, o.again = s, registration, false, false, 0
-	if o.heard.Store(int64(now)); now+s.Timeout < m.next {
+	o.Session, o.registration, o.ending, o.closing, o.retryAt = s, registration, false, false, 0
+	if o.lastHeard.Store(int64(now)); now+s.Timeout < m.nextScan {
 		m.wakeExpiry()
 	}
 	conn := o.conn
@@ -300,8 +325,8 @@ func (m *Manager) add(s Session, registration int64) {
 	}
 }
 
-// limit bounds a call to the store.
-func (m *Manager) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+// withStoreTimeout returns a context with the deadline for one call to the store.
+func (m *Manager) withStoreTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, m.o.StoreTimeout+m.o.Committer.Slack())
 }
 

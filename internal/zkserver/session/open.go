@@ -17,8 +17,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// maxOpens is how many ids Open tries before it gives up because all are in use.
-const maxOpens = 8
+// This file opens sessions, and moves them to this server when their clients resume them.
+
+// maxOpenAttempts is how many ids Open tries before it gives up because all are in use.
+const maxOpenAttempts = 8
 
 // Open creates a session with the requested timeout, clamped to Min and Max. Its errors come from the store
 // and the Committer.
@@ -34,19 +36,20 @@ func (m *Manager) OpenInProcess(ctx context.Context, timeout time.Duration) (Ses
 	return m.open(ctx, timeout, true)
 }
 
-func (m *Manager) open(ctx context.Context, timeout time.Duration, inside bool) (Session, error) {
+func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess bool) (Session, error) {
 	s, registration := Session{Timeout: m.negotiate(timeout)}, m.Registration()
 	_, _ = rand.Read(s.Password[:]) // never fails
 	if p := m.o.Replica.Provenance(); p.Founded != 0 {
 		copy(s.Password[:], p.Tag[:])
 	}
-	for range maxOpens {
+	for range maxOpenAttempts {
 		s.ID = znode.SessionID(m.ids.Add(1))
 		if m.o.Replica.CanReturn() {
 			s.Password = proto.Password(s.ID)
 		}
 		op := tree.OpenSession{ID: s.ID, Session: record.Session{
-			Timeout: int32(s.Timeout.Milliseconds()), Password: s.Password, Server: m.o.Server, Epoch: s.Epoch, InProcess: inside,
+			Timeout: int32(s.Timeout.Milliseconds()), Password: s.Password, Server: m.o.Server, Epoch: s.Epoch,
+			InProcess: inProcess,
 		}}
 		err := m.o.Committer.Ask(ctx, m.request(Session{}, op), func(out commit.Outcome) {
 			if out.Failure() == nil {
@@ -75,13 +78,13 @@ func (m *Manager) Resume(ctx context.Context, id znode.SessionID, password []byt
 	}
 	m.Touch(id)
 	s := Session{ID: id, Password: rec.Password, Timeout: m.negotiate(timeout), Epoch: rec.Epoch}
-	if m.has(s) && !m.o.Committer.Blocked(id) {
+	if m.ownsExactly(s) && !m.o.Committer.Blocked(id) {
 		// This path writes nothing, so only catching up reveals that the session has moved or ended. If it
 		// has moved, its new owner would not hear the client here.
 		if err := m.catchUp(ctx); err != nil {
 			return Session{}, err
 		}
-		if now, ok := m.record(id); ok && now == rec && m.has(s) {
+		if now, ok := m.record(id); ok && now == rec && m.ownsExactly(s) {
 			m.Touch(id) // the client has been waiting
 			return s, nil
 		}
@@ -114,7 +117,7 @@ func (m *Manager) find(ctx context.Context, id znode.SessionID) (record.Session,
 
 // catchUp waits until the replica shows everything that was committed before the call.
 func (m *Manager) catchUp(ctx context.Context) error {
-	ctx, cancel := m.limit(ctx)
+	ctx, cancel := m.withStoreTimeout(ctx)
 	defer cancel()
 	return replica.Retry(ctx, func() error { return m.o.Replica.CatchUp(ctx, m.o.Store) })
 }
@@ -129,10 +132,10 @@ func (m *Manager) record(id znode.SessionID) (rec record.Session, ok bool) {
 	return rec, ok
 }
 
-// has reports whether this server owns the session exactly as s describes it, and no server is about to end
-// it. Another server may be about to if this one has been considered dead since it got the session, or is now.
-func (m *Manager) has(s Session) bool {
-	if m.Alive() != nil { // first, because a new registration is counted before its lease is
+// ownsExactly reports whether this server owns the session exactly as s describes it, and no server is about to end it.
+// Another server may be about to end it if this one is considered dead, or has been since it got the session.
+func (m *Manager) ownsExactly(s Session) bool {
+	if m.Alive() != nil { // checked first, because Registration rises before Leased advances
 		return false
 	}
 	m.mu.RLock()
@@ -160,7 +163,7 @@ func (m *Manager) move(ctx context.Context, s Session, from string) (Session, er
 		return Session{}, fmt.Errorf("resume a session: %w", err)
 	}
 	s.Epoch = out.Result.Epoch
-	return s, m.confirm(s)
+	return s, m.checkStillOwned(s)
 }
 
 // Reclaim moves s to its next epoch, which it returns, and leaves its connection open. That voids any decision to end
@@ -175,23 +178,23 @@ func (m *Manager) Reclaim(ctx context.Context, s Session, from string) (epoch in
 		defer m.mu.Unlock()
 		if o := m.owned[s.ID]; out.Failure() == nil && o != nil && o.Epoch == s.Epoch {
 			o.Epoch, o.registration, o.ending = out.Result.Epoch, registration, false
-			o.heard.Store(int64(m.now()))
+			o.lastHeard.Store(int64(m.now()))
 		}
 	})
 	if err := out.Failure(); err != nil {
 		return 0, err
 	}
 	s.Epoch++
-	return s.Epoch, m.confirm(s)
+	return s.Epoch, m.checkStillOwned(s)
 }
 
-// confirm returns an error if this server has already lost a session that it has just taken over. OnSession
+// checkStillOwned returns an error if this server has already lost a session that it has just taken over. OnSession
 // may have seen that change before add was called, because a reloaded replica shows later changes first.
-func (m *Manager) confirm(s Session) error {
+func (m *Manager) checkStillOwned(s Session) error {
 	var now *record.Session
 	m.o.Replica.View(func(v *replica.View) { now = v.Session(s.ID) })
 	m.OnSession(s.ID, now)
-	return m.lost(now, s.Epoch)
+	return m.whyLost(now, s.Epoch)
 }
 
 func (m *Manager) negotiate(timeout time.Duration) time.Duration {
@@ -206,6 +209,6 @@ func firstID() int64 {
 	var random [8]byte
 	_, _ = rand.Read(random[:]) // never fails
 	r := binary.BigEndian.Uint64(random[:])
-	shim, start := int64(r>>16%0x7e)+1, int64(r&0x7fff)
-	return shim<<56 | time.Now().UnixMilli()&(1<<40-1)<<16 | start
+	serverByte, start := int64(r>>16%0x7e)+1, int64(r&0x7fff)
+	return serverByte<<56 | time.Now().UnixMilli()&(1<<40-1)<<16 | start
 }

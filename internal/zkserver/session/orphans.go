@@ -13,40 +13,45 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file ends the sessions of dead servers, unless their clients resume them elsewhere in time.
+
 // nonWriterDelay is how long the other servers leave a dead server's sessions to the writer.
 const nonWriterDelay = 2 * time.Second
 
-// orphan is a session that no server keeps. If its client comes back, the session gets a new epoch and no
-// longer matches.
+// orphan is a session that no server keeps. If its client comes back, the session gets a new epoch, and this entry no
+// longer applies. Manager.mu guards its fields, and epoch, timeout, owner and rev never change.
 type orphan struct {
 	epoch   int64
 	since   time.Time // when its client was last heard from, as far as is known
 	ending  bool      // its end is in progress
 	timeout time.Duration
 	grace   grace
-	znodes  int // how many it had at since, if its record is ending
+	znodes  int // its number of ephemeral znodes at since, if its record is marked as ending
 
-	keeper announcement   // the last one of its server
-	rev    store.Revision // at which it had its epoch
-	// forfeited means that its server had no key at or after rev. The replica can show records before earlier keys.
-	forfeited bool
+	owner announcement   // the last announcement of the session's server
+	rev   store.Revision // a revision at which the session had this epoch
+	// ownerWasGone means that the session's server was seen without a registration at or after rev. The revision
+	// matters because the replica can show a record before it shows a key that was written earlier. It is never
+	// cleared.
+	ownerWasGone bool
 }
 
-// outlasts reports whether a session stays an orphan although its server is back. A server that has registered
-// again raises the epoch before it answers the client, so one that comes and goes cannot keep a silent session alive.
+// outlasts reports whether a session stays an orphan although its server is back, with the announcement back. A server
+// that has registered again raises a session's epoch before it answers the client. So an unchanged epoch means that the
+// client has not returned, and a server that comes and goes cannot keep a silent session alive.
 func (o *orphan) outlasts(back string) bool {
-	return o != nil && o.forfeited && o.keeper.number > 0 && parseAnnouncement(back).number > o.keeper.number
+	return o != nil && o.ownerWasGone && o.owner.number > 0 && parseAnnouncement(back).number > o.owner.number
 }
 
 // endOrphans ends each session that no server keeps, one timeout after it first saw the session in that
 // state. These are the sessions of dead servers and of this server's earlier runs, whose clients no server
 // has heard from since. Every server runs endOrphans. The epoch ensures that a session ends only once, and
-// not at all if its client has come back. endOrphans also finishes a dismantle that has stalled.
+// not at all if its client has come back. endOrphans also finishes a closeInSteps that has stalled.
 func (m *Manager) endOrphans() {
 	now, seen := time.Now(), m.o.Replica.Seen()
 	alive := m.o.Replica.Servers()
 	head, me := m.o.Committer.Head()
-	vacant := !registered(alive, head.Writer)
+	vacant := !isRegistered(alive, head.Writer)
 	writes := me || vacant
 	due := map[znode.SessionID]*orphan{}
 	m.o.Replica.View(func(v *replica.View) {
@@ -66,18 +71,18 @@ func (m *Manager) endOrphans() {
 			}
 			keeper, there := alive[s.Server]
 			kept := there && s.Server != m.o.Server && !o.outlasts(keeper) || m.owned[id] != nil
-			if kept && !s.Ending() || m.dismantling[id] > 0 {
+			if kept && !s.Ending() || m.closingInSteps[id] > 0 {
 				continue
 			}
 			if o == nil {
 				o = &orphan{
 					epoch: s.Epoch, since: m.silentSince(s, now), timeout: time.Duration(s.Timeout) * time.Millisecond,
-					keeper: parseAnnouncement(m.servers[s.Server]), rev: rev,
+					owner: parseAnnouncement(m.servers[s.Server]), rev: rev,
 				}
 			}
-			o.forfeited = o.forfeited || !there && seen >= o.rev
+			o.ownerWasGone = o.ownerWasGone || !there && seen >= o.rev
 			if s.Ending() {
-				if n := len(v.Ephemerals(id)); n != o.znodes { // another server is at work
+				if n := len(v.Ephemerals(id)); n != o.znodes { // another server is deleting them
 					o.znodes, o.since = n, now
 				}
 			}
@@ -103,8 +108,8 @@ func (m *Manager) endOrphans() {
 	}
 }
 
-// registered reports whether a writer is one of the live servers.
-func registered(alive map[string]string, w record.Writer) bool {
+// isRegistered reports whether a writer is one of the live servers.
+func isRegistered(alive map[string]string, w record.Writer) bool {
 	for _, value := range alive {
 		if parseAnnouncement(value).writer == w.ID {
 			return true
@@ -135,7 +140,7 @@ func (m *Manager) orphanTimeout(s *record.Session, writes bool) time.Duration {
 }
 
 func (m *Manager) endOrphan(s Session, o *orphan) {
-	m.end(s, tree.CloseSession{ID: s.ID, Expired: true, Orphaned: true}, func(out commit.Outcome) {
+	m.submitEnd(s, tree.CloseSession{ID: s.ID, Expired: true, Orphaned: true}, func(out commit.Outcome) {
 		if out.Failure() == nil {
 			m.o.Log.Warn().Str("session", s.ID.Hex()).Msg("session ends: its server is gone, and its client did not come back")
 		}

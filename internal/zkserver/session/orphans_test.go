@@ -55,7 +55,7 @@ func TestDeadServer(t *testing.T) {
 
 // The session of an in-process client lives as long as the process does. After that, it ends one timeout
 // after the last requested renewal.
-func TestInside(t *testing.T) {
+func TestInProcessSessionLivesAsLongAsItsProcess(t *testing.T) {
 	for number := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(number, 1))
@@ -174,7 +174,7 @@ func TestRegistersAgain(t *testing.T) {
 }
 
 // A server that cannot reach the store considers itself dead before the others do.
-func TestAlive(t *testing.T) {
+func TestServerConsidersItselfDeadBeforeTheOthersDo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))

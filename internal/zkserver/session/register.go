@@ -13,12 +13,15 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// registration is the key on a lease that shows the other servers that this one is alive.
+// This file registers the server: it writes a key on a lease, which shows the other servers that this one is alive.
+
+// registration describes this server's key and its lease. number, lease and ttl are fixed for one registration.
+// Renewals update the other fields, and never move renewedAt or rev back.
 type registration struct {
 	number       int64 // see Manager.Registration
 	lease        store.LeaseID
 	ttl          time.Duration
-	renewed      time.Time         // the lease lasts at least until renewed + ttl
+	renewedAt    time.Time         // the lease lasts at least until renewedAt + ttl
 	rev          store.Revision    // the revision that wrote the key
 	knownServers map[string]string // the servers at the last renewal
 }
@@ -47,15 +50,15 @@ func parseAnnouncement(value string) (a announcement) {
 // returns an error. Call it before serving the first client.
 func (m *Manager) Register(ctx context.Context) error {
 	err := replica.Retry(ctx, func() error { return m.register(ctx) })
-	m.refused.Store(&err)
-	m.running.Go(m.expireAll)
+	m.renewErr.Store(&err)
+	m.running.Go(m.expiryLoop)
 	m.running.Go(m.keepAlive)
 	return err
 }
 
 // register takes a new lease, and writes this server's key.
 func (m *Manager) register(ctx context.Context) (err error) {
-	r := registration{renewed: time.Now(), lease: store.NewLease(), knownServers: m.o.Replica.Servers()}
+	r := registration{renewedAt: time.Now(), lease: store.NewLease(), knownServers: m.o.Replica.Servers()}
 	r.number = m.Registration() + 1
 	// On a slow store, these two writes take longer than the lease lasts.
 	ctx, cancel := context.WithCancel(ctx)
@@ -89,7 +92,7 @@ func (m *Manager) register(ctx context.Context) (err error) {
 
 // grant creates a lease. Raft may drop the request, so it is repeated.
 func (m *Manager) grant(ctx context.Context, lease store.LeaseID) (ttl time.Duration, err error) {
-	ctx, cancel := m.limit(ctx)
+	ctx, cancel := m.withStoreTimeout(ctx)
 	defer cancel()
 	grant := func(ctx context.Context) (time.Duration, error) { return m.o.Store.Grant(ctx, lease, m.o.Lease) }
 	ttl, err = timeouts.Hedge(ctx, timeouts.Tick, func(error) bool { return true }, grant)
@@ -106,7 +109,7 @@ func (m *Manager) announcement(r registration) string {
 
 // announce writes the key of r.
 func (m *Manager) announce(ctx context.Context, r registration) (store.Revision, error) {
-	ctx, cancel := m.limit(ctx)
+	ctx, cancel := m.withStoreTimeout(ctx)
 	defer cancel()
 	put := store.Op{Key: store.Key(record.ServerKey(m.o.Server)), Value: []byte(m.announcement(r)), Lease: r.lease}
 	return timeouts.Hedge(ctx, timeouts.Tick, store.Unanswered, func(ctx context.Context) (store.Revision, error) {
@@ -117,10 +120,10 @@ func (m *Manager) announce(ctx context.Context, r registration) (store.Revision,
 // Alive returns nil as long as the others consider this server alive. Requests to a server that is considered
 // dead do not keep a session alive.
 func (m *Manager) Alive() error {
-	if m.leased.Covers(time.Now()) {
+	if m.leasedUntil.Covers(time.Now()) {
 		return nil
 	}
-	if why := m.refused.Load(); why != nil && *why != nil {
+	if why := m.renewErr.Load(); why != nil && *why != nil {
 		return *why
 	}
 	return errLeaseOver
@@ -129,7 +132,7 @@ func (m *Manager) Alive() error {
 var errLeaseOver = fmt.Errorf("%w: this server could not renew its lease in time", store.ErrUnavailable)
 
 // Leased returns the time until which the lease is certain to last.
-func (m *Manager) Leased() *timeouts.Mark { return &m.leased }
+func (m *Manager) Leased() *timeouts.Mark { return &m.leasedUntil }
 
 // Registration returns a number that rises whenever this server has registered, before Leased advances. A session
 // from an earlier registration needs Reclaim.
@@ -138,7 +141,7 @@ func (m *Manager) Registration() int64 { return m.registrations.Load() }
 // setRegistered records a new or renewed registration. The caller holds m.mu.
 func (m *Manager) setRegistered(r registration) {
 	m.registered = r
-	m.leased.Advance(r.renewed.Add(r.ttl - timeouts.Margin))
+	m.leasedUntil.Advance(r.renewedAt.Add(r.ttl - timeouts.Margin))
 }
 
 // Lease returns how long a server stays registered after its last renewal.

@@ -30,7 +30,7 @@ func (s *shim) lives(server *memstore.Server, of session.Session) {
 }
 
 // A client outlives its server, which restarts with the same id.
-func TestLeftByAFormerLife(t *testing.T) {
+func TestSessionOutlivesARestartOfItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil))
@@ -52,7 +52,8 @@ func TestLeftByAMove(t *testing.T) {
 		for range 2 {
 			got, _ := a.open(minTimeout)
 			move := tree.MoveSession{ID: got.ID, Shim: "b", Timeout: int32(got.Timeout.Milliseconds())}
-			if out := b.committer.Do(t.Context(), tree.Request{Internal: true, Now: time.Now().UnixMilli(), Op: move}); out.Err != nil || out.Result.Err != nil {
+			request := tree.Request{Internal: true, Now: time.Now().UnixMilli(), Op: move}
+			if out := b.committer.Do(t.Context(), request); out.Err != nil || out.Result.Err != nil {
 				t.Fatal(out)
 			}
 			b.lives(server, got)
@@ -70,7 +71,9 @@ func TestRegistrationsMeet(t *testing.T) {
 				if !slow.Load() || c.Method != memstore.Commit {
 					return memstore.Fault{}
 				}
-				return memstore.Fault{Before: rand.N(time.Second), Outcome: []memstore.Outcome{memstore.Answered, memstore.Late}[rand.IntN(2)], Delay: rand.N(time.Second)}
+				return memstore.Fault{Before: rand.N(time.Second),
+					Outcome: []memstore.Outcome{memstore.Answered, memstore.Late}[rand.IntN(2)],
+					Delay:   rand.N(time.Second)}
 			}))
 			there := start(t, "there", server.Open("", nil))
 			slow.Store(true)
@@ -93,7 +96,7 @@ func TestRegistrationsMeet(t *testing.T) {
 }
 
 // Servers may have leases of different lengths (tickTime). The dead server's lease is the one that counts.
-func TestInsideWithAnotherLease(t *testing.T) {
+func TestInProcessSessionUsesTheLeaseOfItsOwnServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, memstore.Options{})
 		s := start(t, "here", server.Open("", nil), func(o *session.Options) { o.Lease = 3 * time.Second })

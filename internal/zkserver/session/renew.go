@@ -9,6 +9,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file renews the server's lease. The renewals also drive the sessions' clock: sessions age only while the store
+// accepts them.
+
 const (
 	// maxTick is the longest time between two renewals.
 	maxTick = 500 * time.Millisecond
@@ -52,7 +55,7 @@ func (m *Manager) keepAlive() {
 }
 
 func (m *Manager) handleRenewal(err error) {
-	m.refused.Store(&err)
+	m.renewErr.Store(&err)
 	if err != nil || !m.o.Serving() {
 		return
 	}
@@ -66,19 +69,19 @@ func (m *Manager) handleRenewal(err error) {
 // renew renews the lease. Success also proves that the store works, and no session expires without that
 // proof. If the others have considered this server dead, it registers again.
 func (m *Manager) renew(ctx context.Context) error {
-	start, r := time.Now(), m.current()
+	start, r := time.Now(), m.currentRegistration()
 	current := m.o.Replica.Seen() >= r.rev
 	servers := m.o.Replica.Servers()
 	shown := servers[m.o.Server]
 	if current && shown == "" {
-		return m.replace(ctx, r)
+		return m.registerAgain(ctx, r)
 	}
 	gone, err := m.renewLease(ctx, r.lease)
 	switch {
 	case err != nil:
 		return err
 	case gone:
-		return m.replace(ctx, r)
+		return m.registerAgain(ctx, r)
 	}
 	if current && shown != m.announcement(r) || m.hasNewcomer(r, servers) {
 		// Either a delayed attempt has tied the key to a lease that is not being renewed, or
@@ -90,21 +93,21 @@ func (m *Manager) renew(ctx context.Context) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.registered.lease == r.lease && !start.Before(m.registered.renewed) {
-		r.renewed, r.knownServers, r.rev = start, servers, max(r.rev, m.registered.rev)
+	if m.registered.lease == r.lease && !start.Before(m.registered.renewedAt) {
+		r.renewedAt, r.knownServers, r.rev = start, servers, max(r.rev, m.registered.rev)
 		m.setRegistered(r)
 	}
 	return nil
 }
 
-// replace registers again, because lost has ended. Of several renewals that have found that out, only one does so.
-func (m *Manager) replace(ctx context.Context, lost registration) error {
+// registerAgain replaces the registration lost, which has ended. If several renewals notice that, only one registers.
+func (m *Manager) registerAgain(ctx context.Context, lost registration) error {
 	select {
 	case m.registering <- struct{}{}:
 	case <-ctx.Done():
 		return errLeaseOver
 	}
-	if m.current().lease != lost.lease {
+	if m.currentRegistration().lease != lost.lease {
 		<-m.registering
 		return m.renew(ctx)
 	}
@@ -112,17 +115,17 @@ func (m *Manager) replace(ctx context.Context, lost registration) error {
 	return m.register(ctx)
 }
 
-func (m *Manager) current() registration {
+func (m *Manager) currentRegistration() registration {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.registered
 }
 
 func (m *Manager) renewLease(ctx context.Context, lease store.LeaseID) (gone bool, err error) {
-	ctx, cancel := m.limit(ctx)
+	ctx, cancel := m.withStoreTimeout(ctx)
 	defer cancel()
 	ended, err := m.o.Store.Renew(ctx, []store.LeaseID{lease})
-	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // the store would only say "context canceled"
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // the store would only return "context canceled"
 		err = errLeaseOver
 	}
 	return len(ended) > 0, err

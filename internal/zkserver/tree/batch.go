@@ -14,8 +14,8 @@ type Limits struct {
 	Bytes int
 	// TargetBytes is the size in bytes at which the batch accepts no more requests, or 0 for no such size.
 	TargetBytes int
-	// Offices is how many znodes of active masters and region servers may be created or deleted
-	// (znode.Path.Office).
+	// Offices limits how many registrations may be created or deleted. A registration is the ephemeral znode of an
+	// active master or a region server (znode.Path.Office).
 	Offices int
 }
 
@@ -38,22 +38,28 @@ type Batch struct {
 	// change after the first Add.
 	Noted func(znode.Path) bool
 
-	view   View
+	view   View // the tree before the batch; the batch never modifies it
 	limits Limits
-	first  znode.Zxid // of the first transaction
+	first  znode.Zxid // the zxid of txns[0]; txns[i] gets first+i
 
-	len      int                                       // requests
-	nodes    overlay[znode.Path, *Node]                // nil: deleted
-	sessions overlay[znode.SessionID, *record.Session] // nil: ended
-	usage    overlay[znode.Path, quota.Usage]          // the change, by the quota's path
-	owned    map[znode.SessionID][]znode.Path          // ephemerals created here; some may be deleted
-	memory   []Node                                    // backing array for nodes
+	// The overlays hold the effect of changes on view. Add undoes a request that does not fit, and a multi that fails,
+	// in the overlays and in changes together.
+	nodes    overlay[znode.Path, *Node]                // nil for a deleted znode
+	sessions overlay[znode.SessionID, *record.Session] // nil for a session that has ended
+	usage    overlay[znode.Path, quota.Usage]          // the change in usage, by the quota's path
+	// owned lists the ephemeral znodes that were created here. It is not rolled back, and may name znodes that are
+	// gone, so Ephemerals checks each against nodes.
+	owned map[znode.SessionID][]znode.Path
+	// nodeBuffer backs the values in nodes. Each change of a znode appends a copy, so a rollback finds the old one
+	// intact.
+	nodeBuffer []Node
 
-	txns    []record.Txn
-	starts  []int           // the index in changes of each transaction's first change
-	changes []record.Change // of all transactions
-	bytes   int
-	offices []Office
+	requests      int             // how many Add has accepted; each has at most one transaction
+	txns          []record.Txn    // their Changes are filled in by Txns
+	starts        []int           // for each of txns, the index of its first change in changes
+	changes       []record.Change // of all transactions, in order
+	bytes         int             // the size of txns and changes, as it counts against Limits.Bytes
+	registrations []Office        // in the order of changes
 }
 
 var _ View = (*Batch)(nil)
@@ -75,13 +81,14 @@ func NewBatch(v View, first znode.Zxid, limits Limits) *Batch {
 // Reset empties b for use with another View, and keeps its memory. Results of Txns and of the View methods
 // become invalid.
 func (b *Batch) Reset(v View, first znode.Zxid) {
-	b.view, b.first, b.len, b.bytes = v, first, 0, 0
+	b.view, b.first, b.requests, b.bytes = v, first, 0, 0
 	b.nodes.reset()
 	b.sessions.reset()
 	b.usage.reset()
 	clear(b.owned)
-	b.memory = empty(b.memory)
-	b.txns, b.starts, b.changes, b.offices = empty(b.txns), b.starts[:0], empty(b.changes), empty(b.offices)
+	b.nodeBuffer = truncate(b.nodeBuffer)
+	b.txns, b.starts, b.changes = truncate(b.txns), b.starts[:0], truncate(b.changes)
+	b.registrations = truncate(b.registrations)
 }
 
 // SetView replaces the View that b is planned against. v must show the same tree, or the tree after b.
@@ -97,11 +104,11 @@ func (b *Batch) Node(p znode.Path) *Node {
 
 // setNode stores n at p, and returns a pointer to the stored copy.
 func (b *Batch) setNode(p znode.Path, n Node) *Node {
-	if len(b.memory) == cap(b.memory) { // start a new array: pointers to earlier nodes stay valid
-		b.memory = make([]Node, 0, max(2*cap(b.memory), 16))
+	if len(b.nodeBuffer) == cap(b.nodeBuffer) { // start a new array: pointers to earlier nodes stay valid
+		b.nodeBuffer = make([]Node, 0, max(2*cap(b.nodeBuffer), 16))
 	}
-	b.memory = append(b.memory, n)
-	is := &b.memory[len(b.memory)-1]
+	b.nodeBuffer = append(b.nodeBuffer, n)
+	is := &b.nodeBuffer[len(b.nodeBuffer)-1]
 	b.nodes.set(p, is)
 	return is
 }
@@ -126,7 +133,7 @@ func (b *Batch) Ephemerals(id znode.SessionID) []znode.Path {
 }
 
 // Len returns the number of requests in the batch.
-func (b *Batch) Len() int { return b.len }
+func (b *Batch) Len() int { return b.requests }
 
 // Next returns the zxid that the next transaction gets.
 func (b *Batch) Next() znode.Zxid { return b.first + znode.Zxid(len(b.txns)) }
@@ -145,25 +152,25 @@ func (b *Batch) Add(r Request) (Result, bool) {
 	before := b.mark()
 	p := plan{Batch: b, Request: r, zxid: b.Next()}
 	errs, err := p.run()
-	logged := b.log(&r, before, errs, err)
+	logged := b.addTxn(&r, before, errs, err)
 	if !b.fits() {
 		b.rollback(before)
-		if b.len > 0 {
+		if b.requests > 0 {
 			return Result{}, false
 		}
 		errs, err = nil, ErrTooLarge
-		logged = b.log(&r, before, errs, err)
+		logged = b.addTxn(&r, before, errs, err)
 	}
-	b.len++
+	b.requests++
 	if logged {
 		return Result{Op: r.Op, Err: err, Logged: true}, true
 	}
 	return resultOf(r.Op, errs, err), true
 }
 
-// log adds a transaction with the changes that the request has made since before, and reports whether it did.
+// addTxn adds a transaction with the changes that the request has made since before, and reports whether it did.
 // A forwarded request always gets a transaction, because that is how its server learns the outcome.
-func (b *Batch) log(r *Request, before mark, errs []error, err error) bool {
+func (b *Batch) addTxn(r *Request, before mark, errs []error, err error) bool {
 	_, touches := r.Op.(NoOp)
 	if len(b.changes) == before.changes && r.ForwardedBy.Server == "" && (!touches || err != nil) {
 		return false
@@ -180,7 +187,9 @@ func (b *Batch) log(r *Request, before mark, errs []error, err error) bool {
 // txnOverheadBytes is an upper bound on the size of a transaction without its changes.
 const txnOverheadBytes = 50
 
-func (b *Batch) fits() bool { return b.bytes <= b.limits.Bytes && len(b.offices) <= b.limits.Offices }
+func (b *Batch) fits() bool {
+	return b.bytes <= b.limits.Bytes && len(b.registrations) <= b.limits.Offices
+}
 
 // Txns returns the transactions; there are none if every request failed or only checked
 // something. They are valid until the next Add or Reset.
@@ -200,9 +209,9 @@ func (b *Batch) change(c record.Change) {
 }
 
 // mark is the state of the batch at the start of a request.
-type mark struct{ txns, changes, bytes, offices int }
+type mark struct{ txns, changes, bytes, registrations int }
 
-func (b *Batch) mark() mark { return mark{len(b.txns), len(b.changes), b.bytes, len(b.offices)} }
+func (b *Batch) mark() mark { return mark{len(b.txns), len(b.changes), b.bytes, len(b.registrations)} }
 
 // commit makes the changes so far permanent, before the next request starts.
 func (b *Batch) commit() {
@@ -218,36 +227,36 @@ func (b *Batch) rollback(m mark) {
 	b.usage.rollback()
 	clear(b.changes[m.changes:])
 	b.txns, b.starts, b.changes = b.txns[:m.txns], b.starts[:m.txns], b.changes[:m.changes]
-	b.bytes, b.offices = m.bytes, b.offices[:m.offices]
+	b.bytes, b.registrations = m.bytes, b.registrations[:m.registrations]
 }
 
 // overlay holds a batch's changes to the znodes, sessions or quotas of its View. Values that were set since
 // the last commit can be rolled back.
 type overlay[K comparable, V any] struct {
 	values map[K]V
-	undo   []saved[K, V]
+	undo   []undoEntry[K, V]
 }
 
-// saved is the previous value of a key. known is false if the overlay had none.
-type saved[K comparable, V any] struct {
-	key   K
-	value V
-	known bool
+// undoEntry is the previous value of a key. present is false if the overlay had none.
+type undoEntry[K comparable, V any] struct {
+	key     K
+	value   V
+	present bool
 }
 
 func newOverlay[K comparable, V any]() overlay[K, V] { return overlay[K, V]{values: map[K]V{}} }
 
 func (o *overlay[K, V]) set(key K, value V) {
 	before, known := o.values[key]
-	o.undo = append(o.undo, saved[K, V]{key, before, known})
+	o.undo = append(o.undo, undoEntry[K, V]{key, before, known})
 	o.values[key] = value
 }
 
-func (o *overlay[K, V]) commit() { o.undo = empty(o.undo) }
+func (o *overlay[K, V]) commit() { o.undo = truncate(o.undo) }
 
 func (o *overlay[K, V]) rollback() {
 	for _, s := range slices.Backward(o.undo) {
-		if s.known {
+		if s.present {
 			o.values[s.key] = s.value
 		} else {
 			delete(o.values, s.key)
@@ -261,8 +270,8 @@ func (o *overlay[K, V]) reset() {
 	o.commit()
 }
 
-// empty truncates s, and clears its elements so that they keep nothing alive.
-func empty[T any](s []T) []T {
+// truncate returns s with length 0, and clears its elements so that they keep nothing alive.
+func truncate[T any](s []T) []T {
 	clear(s)
 	return s[:0]
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestTransactions checks that a request gets a transaction, and thus a zxid, only if it changes something or
-// its outcome must appear in the log.
-func TestTransactions(t *testing.T) {
+// TestOnlyChangesAndLoggedOutcomesGetATransaction checks that a request gets a transaction, and thus a zxid, only if it
+// changes something or its outcome must appear in the log.
+func TestOnlyChangesAndLoggedOutcomesGetATransaction(t *testing.T) {
 	w := newWorld(t)
 	w.do(create("/a"))
 	asked := func(r tree.Request) tree.Request {
@@ -66,9 +66,9 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// TestFailuresAreHeardOf checks that a forwarded request gets the same answer from the log as a local one
-// gets directly.
-func TestFailuresAreHeardOf(t *testing.T) {
+// TestForwardedRequestGetsTheSameAnswerAsALocalOne checks that a forwarded request gets the same answer from the log as
+// a local one gets directly.
+func TestForwardedRequestGetsTheSameAnswerAsALocalOne(t *testing.T) {
 	w := newWorld(t)
 	w.far = true
 	w.do(create("/a"), withACL(create("/c"), closed), createMode("/e", znode.ModeEphemeral))
@@ -114,8 +114,8 @@ func TestErrorCodes(t *testing.T) {
 	}
 }
 
-// TestStartsOver checks that a recreated znode inherits nothing from its predecessor.
-func TestStartsOver(t *testing.T) {
+// TestRecreatedZnodeInheritsNothing checks that a recreated znode inherits nothing from its predecessor.
+func TestRecreatedZnodeInheritsNothing(t *testing.T) {
 	w := newWorld(t)
 	w.do(create("/a"), tree.SetData{Path: "/a"}, create("/a/b"), tree.Delete{Path: "/a/b"})
 	w.land(w.planned(tree.Delete{Path: "/a", Version: 1}, create("/a")))
@@ -132,8 +132,9 @@ func (w *world) within(bytes int, noted func(znode.Path) bool) *tree.Batch {
 	return b
 }
 
-// TestLimits checks that a request of exactly the limit fits, and that a larger one leaves no trace.
-func TestLimits(t *testing.T) {
+// TestRequestFitsExactlyUpToTheLimit checks that a request of exactly the limit fits, and that a larger one leaves no
+// trace.
+func TestRequestFitsExactlyUpToTheLimit(t *testing.T) {
 	w := newWorld(t)
 	w.do(create("/a"), create("/b"), createMode("/e", znode.ModeEphemeral))
 	for name, op := range map[string]tree.Op{

@@ -8,6 +8,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file records the arrivals and departures of the ephemeral znodes that Batch.Noted selects. An arrival says who
+// owns such a znode, and a departure why it was deleted.
+
 // maxRenewedArrivals is how many arrivals are rewritten when a session moves. An HBase session has two.
 const maxRenewedArrivals = 8
 

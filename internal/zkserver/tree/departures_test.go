@@ -28,8 +28,8 @@ func (w *world) noting(list ...tree.Request) []record.Change {
 	return notes
 }
 
-// TestNotes checks what is recorded about arrivals and departures.
-func TestNotes(t *testing.T) {
+// TestArrivalsAndDeparturesAreRecorded checks what is recorded about arrivals and departures.
+func TestArrivalsAndDeparturesAreRecorded(t *testing.T) {
 	ending := func(op tree.Op) func(*world) tree.Request {
 		return func(w *world) tree.Request {
 			r := w.request(op)
@@ -91,9 +91,9 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// TestMadeAgain checks that a znode that a Multi creates, deletes and creates again is not recorded as gone.
-// Without the second create, it is.
-func TestMadeAgain(t *testing.T) {
+// TestZnodeRecreatedInAMultiHasNoDeparture checks that a znode that a Multi creates, deletes and creates again is not
+// recorded as gone. Without the second create, it is.
+func TestZnodeRecreatedInAMultiHasNoDeparture(t *testing.T) {
 	rs := createMode("/rs", znode.ModeEphemeral)
 	gone := tree.Delete{Path: "/rs"}
 	for want, ops := range [][]tree.Op{{rs, gone, rs}, {rs, gone}, {rs, gone, rs, gone}} {
@@ -108,9 +108,9 @@ func TestMadeAgain(t *testing.T) {
 	}
 }
 
-// TestNotesOfNothing checks that nothing is recorded for persistent znodes, znodes that are not noted, or
-// failed requests.
-func TestNotesOfNothing(t *testing.T) {
+// TestNothingIsRecordedForOtherZnodesOrFailures checks that nothing is recorded for persistent znodes, znodes that are
+// not noted, or failed requests.
+func TestNothingIsRecordedForOtherZnodesOrFailures(t *testing.T) {
 	w := newWorld(t)
 	got := w.noting(
 		w.request(create("/a")), w.request(tree.Delete{Path: "/a"}),

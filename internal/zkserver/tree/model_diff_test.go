@@ -14,8 +14,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// offices returns the czxid of each znode of an active master or a region server.
-func (m *model) offices() map[znode.Path]znode.Zxid {
+// registrations returns the czxid of each znode of an active master or a region server.
+func (m *model) registrations() map[znode.Path]znode.Zxid {
 	all := map[znode.Path]znode.Zxid{}
 	for p, n := range m.nodes {
 		if n.owner != 0 && strings.HasSuffix(p, "/master") {

@@ -9,7 +9,8 @@ import (
 type Quota struct {
 	Of     znode.Path
 	Limits quota.Limits
-	// Complete says that both znodes of the quota exist. Otherwise ZooKeeper does not enforce it.
+	// Complete means that both znodes of the quota, zookeeper_limits and zookeeper_stats, exist. Otherwise ZooKeeper
+	// does not enforce it.
 	Complete bool
 	Usage    quota.Usage
 	// At is the last zxid that Usage includes.

@@ -165,9 +165,9 @@ type runner struct {
 	// ahead plans each batch on the previous one, which is applied in the meantime.
 	ahead bool
 
-	spare   []*tree.Batch // used batches, for reuse
-	results []tree.Result
-	offices map[znode.Path]znode.Zxid // the czxid of each current one
+	spare         []*tree.Batch // used batches, for reuse
+	results       []tree.Result
+	registrations map[znode.Path]znode.Zxid // the czxid of each current one
 }
 
 // flight is a batch that has not been applied yet.
@@ -223,13 +223,13 @@ func (r *runner) start(before *flight) *flight {
 func (r *runner) fill(f *flight, requests []tree.Request, most int) []tree.Request {
 	r.t.Helper()
 	for ; most > 0 && len(requests) > 0; most-- {
-		txns, offices := encoded(f.Txns()), f.Offices()
+		txns, registrations := encoded(f.Txns()), f.Offices()
 		result, ok := f.Add(requests[0])
 		if !ok {
 			if f.Len() == 0 {
 				r.t.Fatal("an empty batch refuses a request")
 			}
-			if !bytes.Equal(txns, encoded(f.Txns())) || !slices.Equal(offices, f.Offices()) {
+			if !bytes.Equal(txns, encoded(f.Txns())) || !slices.Equal(registrations, f.Offices()) {
 				r.t.Fatalf("the refused %#v changed the batch", requests[0].Op)
 			}
 			break
@@ -263,13 +263,13 @@ func (r *runner) arrive(f *flight) {
 		r.t.Fatalf("behind the batch\n%+v, it is\n%+v", still, is)
 	}
 	for _, o := range f.Offices() {
-		switch czxid, taken := r.offices[o.Path]; {
+		switch czxid, taken := r.registrations[o.Path]; {
 		case o.Node == nil && taken && czxid == o.Czxid:
-			delete(r.offices, o.Path)
+			delete(r.registrations, o.Path)
 		case o.Node != nil && !taken && o.Node.Czxid == o.Czxid:
-			r.offices[o.Path] = o.Czxid
+			r.registrations[o.Path] = o.Czxid
 		default:
-			r.t.Fatalf("%+v, and the offices are %v", o, r.offices)
+			r.t.Fatalf("%+v, and the offices are %v", o, r.registrations)
 		}
 	}
 }
@@ -307,8 +307,8 @@ func (r *runner) check(m *model, want []tree.Result) {
 	if !slices.Equal(r.events, m.events) {
 		r.t.Fatalf("events\n%v, want\n%v", r.events, m.events)
 	}
-	if offices := m.offices(); !maps.Equal(r.offices, offices) {
-		r.t.Fatalf("offices\n%v, want\n%v", r.offices, offices)
+	if registrations := m.registrations(); !maps.Equal(r.registrations, registrations) {
+		r.t.Fatalf("offices\n%v, want\n%v", r.registrations, registrations)
 	}
 }
 
@@ -365,9 +365,9 @@ func newScript(t *testing.T, seed uint64) *script {
 	return s
 }
 
-// TestModel runs random requests through batches of all sizes: results, state
+// TestModelAgreesWhereverBatchesEnd runs random requests through batches of all sizes: results, state
 // and events must be the model's, wherever the batches end.
-func TestModel(t *testing.T) {
+func TestModelAgreesWhereverBatchesEnd(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	one, all := func(*source) int { return 1 }, func(*source) int { return math.MaxInt }
 	some := func(src *source) int { return 1 + src.IntN(20) }
@@ -388,7 +388,8 @@ func TestModel(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%d %s", seed, test.name), func(t *testing.T) {
 				r := &test.runner
-				r.world, r.src, r.noted, r.offices = newTree(t), newSource(seed), s.noted, map[znode.Path]znode.Zxid{}
+				r.world, r.src, r.noted, r.registrations = newTree(t), newSource(seed), s.noted,
+					map[znode.Path]znode.Zxid{}
 				r.far = seed%3 == 0
 				for _, setting := range s.setup {
 					r.must(setting)

@@ -7,8 +7,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Office describes the creation or deletion of the znode of an active master or a region server
-// (znode.Path.Office).
+// This file tracks registrations: the ephemeral znodes of HBase's active masters and region servers. The store has a
+// key of its own for each, beside the log.
+
+// Office describes the creation or deletion of a registration (znode.Path.Office).
 type Office struct {
 	Path  znode.Path
 	Czxid znode.Zxid
@@ -16,25 +18,26 @@ type Office struct {
 	Node *record.Node
 }
 
-// office records that the znode n at path is created (comes) or deleted, if it belongs to an active master or
-// a region server.
-func (p *plan) office(path znode.Path, n *Node, comes bool) {
+// recordRegistration records that the znode n at path is created or deleted, if it is a registration.
+func (p *plan) recordRegistration(path znode.Path, n *Node, created bool) {
 	if n.Owner.Kind() != znode.Ephemeral || !path.Office() {
 		return
 	}
 	o := Office{Path: path, Czxid: n.Czxid}
-	if comes {
+	if created {
 		o.Node = &n.Node
 	}
-	p.offices = append(p.offices, o)
+	p.registrations = append(p.registrations, o)
 }
 
-// Offices returns one Office for each such znode that the batch creates or deletes. It leaves out a znode
-// that is both created and deleted within the batch.
+// Offices returns the registrations that the batch creates or deletes. It leaves out those that are both created and
+// deleted within the batch.
 func (b *Batch) Offices() []Office {
 	var all []Office
-	for _, o := range b.offices {
-		all = slices.DeleteFunc(all, func(before Office) bool { return before.Path == o.Path && before.Czxid == o.Czxid })
+	for _, o := range b.registrations {
+		all = slices.DeleteFunc(all, func(before Office) bool {
+			return before.Path == o.Path && before.Czxid == o.Czxid
+		})
 		if o.Node != nil || o.Czxid < b.first {
 			all = append(all, o)
 		}

@@ -56,8 +56,8 @@ func TestOffices(t *testing.T) {
 	}
 }
 
-// The number of offices in a batch is limited, because each needs its own key.
-func TestOfficesAreLimited(t *testing.T) {
+// The number of registrations in a batch is limited, because each needs its own key.
+func TestRegistrationsPerBatchAreLimited(t *testing.T) {
 	w := newWorld(t)
 	w.do(create("/rs"), createMode("/rs/a", znode.ModeEphemeral), createMode("/rs/b", znode.ModeEphemeral))
 	b := tree.NewBatch(w.view(), w.next(), tree.Limits{Bytes: plenty.Bytes, Offices: 1})

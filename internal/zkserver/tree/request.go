@@ -7,6 +7,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines a request and its result. The result of a request that has a transaction is derived from that
+// transaction, so a server that forwarded the request gets the same result from the log.
+
 // Request is an Op with its sender and its time.
 type Request struct {
 	// Session is the client's session, and Epoch the session's epoch as the connection knows it. The request
@@ -125,7 +128,7 @@ func resultOf(op Op, errs []error, err error) Result {
 // Refused returns the Result of an op that is refused with err. For a Multi, at is the index of the refused op.
 func Refused(op Op, at int, err error) Result {
 	if m, ok := op.(Multi); ok {
-		return resultOf(op, m.failed(at, err), err)
+		return resultOf(op, m.opErrors(at, err), err)
 	}
 	return resultOf(op, nil, err)
 }

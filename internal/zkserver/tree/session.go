@@ -5,6 +5,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file plans the operations on sessions. Each move raises a session's epoch by one, and requests that carry
+// another epoch fail. A session's ephemeral znodes are deleted no later than its record.
+
 // checkSession returns an error if the session has ended, or has another epoch than the current request. For
 // clients, a session that is ending has ended.
 func (p *plan) checkSession(id znode.SessionID) error {

@@ -139,7 +139,7 @@ func TestDeleteEphemerals(t *testing.T) {
 	}
 }
 
-func TestInternal(t *testing.T) {
+func TestInternalRequestsSkipACLsAndReapOnlyOutdatedZnodes(t *testing.T) {
 	w := newWorld(t)
 	w.do(withACL(create("/c"), closed))
 	w.must(internal(create("/c/x")))

@@ -5,6 +5,8 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file defines what a Batch reads: the tree, its znodes, and the identity of a request's sender.
+
 // View is the tree that a Batch plans against. It must not change while the Batch is being filled. A Batch
 // never modifies values that the View returns.
 type View interface {
@@ -36,9 +38,10 @@ type Identity interface {
 type Node struct {
 	// Node is the znode itself: data, ACL, versions and times.
 	znode.Node
-	// Creates is how many children were ever created.
+	// Creates is how many children were ever created. It supplies the numbers of sequential znodes, and a deletion does
+	// not lower it.
 	Creates int32
-	// Children is how many children there are.
+	// Children is the current number of children. It is always 0 for an ephemeral znode.
 	Children int32
 	// Pzxid is the last transaction that created or deleted a child, or else the one that created the znode.
 	Pzxid znode.Zxid

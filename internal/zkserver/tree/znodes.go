@@ -8,6 +8,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file plans the operations on znodes: create, delete, setData, setACL, check and multi. The order of the checks
+// in each is ZooKeeper's, because it decides which error a client gets.
+
 func (p *plan) create(c Create) error {
 	owner, err := p.ownerFor(c)
 	if err == nil {
@@ -52,7 +55,7 @@ func (p *plan) create(c Create) error {
 	p.change(change)
 	p.setNode(parentPath, *parent).AddChild(p.zxid)
 	n := p.setNode(path, NewNode(&change, p.zxid, p.Now))
-	p.office(path, n, true)
+	p.recordRegistration(path, n, true)
 	if id := owner.Session(); owner.Kind() == znode.Ephemeral {
 		p.owned[id] = append(p.owned[id], path)
 		if p.noted(path, n) {
@@ -168,7 +171,7 @@ func (p *plan) remove(path znode.Path, n, parent *Node) {
 		p.recordDeparture(path, n)
 	}
 	p.change(record.Change{Kind: record.ZnodeDeleted, Path: path})
-	p.office(path, n, false)
+	p.recordRegistration(path, n, false)
 	p.setNode(path.Parent(), *parent).RemoveChild(p.zxid)
 	p.nodes.set(path, nil)
 }
@@ -266,13 +269,13 @@ func (p *plan) multi(m Multi) (errs []error, err error) {
 			continue
 		}
 		p.rollback(before)
-		return m.failed(i, err), err
+		return m.opErrors(i, err), err
 	}
 	return nil, nil
 }
 
-// failed returns the error of each op, given that the op at index at failed with err.
-func (m Multi) failed(at int, err error) []error {
+// opErrors returns the error of each op, given that the op at index at failed with err.
+func (m Multi) opErrors(at int, err error) []error {
 	errs := make([]error, len(m.Ops))
 	errs[at] = err
 	for i := at + 1; i < len(errs); i++ {

@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestCounts(t *testing.T) {
+func TestCountsAreRightBySessionAndByPath(t *testing.T) {
 	m := watch.New(encode)
 	a, b, idle := &ear{id: 1}, &ear{id: 2}, &ear{id: 3}
 	m.AddData("/x", a)

@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Watch is all that one watcher watches at one path.
+// Watch describes the watches that one watcher has at one path.
 type Watch struct {
 	Session znode.SessionID
 	Path    znode.Path
@@ -14,8 +14,9 @@ type Watch struct {
 	Kinds []Kind
 }
 
-// List returns, in any order, the watches of some sessions that hear of a path: those at it, and the recursive ones
-// above it. No sessions means all, and so does an empty path. Watches that come or go meanwhile may be missed.
+// List returns, in any order, the watches of the given sessions that cover a path: those at the path, and the recursive
+// ones above it. An empty list selects all sessions, and an empty path all paths. Watches that are added or removed
+// during the call may be missed.
 func (m *Manager) List(sessions []znode.SessionID, path znode.Path) (all []Watch) {
 	for _, h := range m.holdersOf(sessions) {
 		if path == "" {
@@ -35,7 +36,7 @@ func (m *Manager) List(sessions []znode.SessionID, path znode.Path) (all []Watch
 	return all
 }
 
-// holdersOf returns the holders of some sessions, or all of them if there are no sessions.
+// holdersOf returns the holders of the given sessions, or all holders if the list is empty.
 func (m *Manager) holdersOf(sessions []znode.SessionID) (all []*holder) {
 	sessions = slices.Sorted(slices.Values(sessions))
 	m.mu.Lock()

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestList(t *testing.T) {
+func TestListFiltersBySessionAndPath(t *testing.T) {
 	m, a, b := watch.New(encode), &ear{id: 1}, &ear{id: 2}
 	m.AddData("/x/y", a)
 	m.AddChild("/x/y", a)

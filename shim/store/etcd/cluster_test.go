@@ -16,9 +16,8 @@ func puts(key, value string) store.Txn {
 	return store.Txn{Ops: []store.Op{{Key: store.Key(key), Value: []byte(value)}}}
 }
 
-// TestReplaced: answers of another cluster than the one that was found at the
-// start are not believed.
-func TestReplaced(t *testing.T) {
+// The store refuses the answers of any cluster other than the one that it found at the start.
+func TestAnswersOfAnotherClusterAreRefused(t *testing.T) {
 	t.Parallel()
 	conn := embedded(t).Conn
 	conn.ClusterID++
@@ -40,9 +39,8 @@ func TestReplaced(t *testing.T) {
 	}
 }
 
-// TestProgressOfOthers: etcd answers a request for progress to every watch of the
-// client's stream, also to one that came after the request and has its history
-// still to hear.
+// etcd sends the answer to a progress request to every watch on the client's stream. That includes a watch that was
+// opened after the request, and has not received its past events yet.
 func TestProgressOfOthers(t *testing.T) {
 	t.Parallel()
 	conn := small(embedded(t).Conn)
@@ -60,7 +58,7 @@ func TestProgressOfOthers(t *testing.T) {
 	}
 	others.Go(func() {
 		for ctx.Err() == nil {
-			// Something new, or there is no progress to ask for.
+			// Without a new write, there would be no progress to request.
 			_, _ = asking.Commit(ctx, puts("k", ""))
 			_, _ = asking.Sync(ctx)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-// locatedError is an error with the etcd that it is about.
+// locatedError is an error together with the address of the etcd that caused it.
 type locatedError struct {
 	etcd string
 	err  error
@@ -23,7 +23,8 @@ func (e *locatedError) Error() string { return e.etcd + ": " + e.err.Error() }
 
 func (e *locatedError) Unwrap() error { return e.err }
 
-// Lasting tells an operator that the error has lasted for d, without the layers that it has passed through.
+// Lasting returns a message for operators that the error has lasted for d. It omits the prefixes that gRPC and the
+// store have added.
 func (e *locatedError) Lasting(d time.Duration) string {
 	detail := strings.TrimPrefix(e.err.Error(), store.ErrUnavailable.Error()+": ")
 	if at := strings.LastIndex(detail, "desc = "); at >= 0 { // gRPC keeps the network's error only as text

@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
-func TestLasting(t *testing.T) {
+func TestLastingNamesTheCauseAndTheDuration(t *testing.T) {
 	dialing := func(why string) error {
 		return status.Errorf(codes.Unavailable, "connection error: desc = %q", "transport: "+why)
 	}
