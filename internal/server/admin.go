@@ -26,6 +26,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
+// This file serves the admin HTTP port: health checks, metrics, the dashboard and the API. The port opens before the
+// data is loaded, and its handler is replaced once the server is ready.
+
 // addAdmin adds the routes for health, commands and metrics to mux. It adds Go's profiles only if profiles is true,
 // because they expose memory contents and cost CPU time.
 func addAdmin(mux *http.ServeMux, handler http.Handler, profiles bool) {
@@ -42,7 +45,7 @@ func addAdmin(mux *http.ServeMux, handler http.Handler, profiles bool) {
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 }
 
-// adminRoutes returns a server's handler with other metrics.
+// adminRoutes returns the server's handler, except that /metrics serves the given metrics.
 func adminRoutes(server http.Handler, metrics prometheus.Gatherer) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", server)
@@ -58,10 +61,10 @@ type adminPort struct {
 	ended   chan error                  // receives the reason why the first listener stopped
 	address atomic.Pointer[net.TCPAddr] // of --admin-listen; nil while that port is not open
 
-	changing sync.RWMutex // write-locked between pause and resume
+	changing sync.RWMutex // guards handler; write-locked between pause and resume
 	handler  http.Handler
 
-	mu      sync.Mutex
+	mu      sync.Mutex // guards servers and closed
 	servers []*http.Server
 	closed  bool
 }
@@ -70,7 +73,7 @@ func newAdminPort(o config.Options, first http.Handler, log zerolog.Logger) *adm
 	return &adminPort{config: o, log: log, ended: make(chan error, 1), handler: first}
 }
 
-// serve runs server, whose handler must call p, until close is called.
+// serve runs server on l until close is called. The handler of server must pass its requests on to p.
 func (p *adminPort) serve(server *http.Server, l net.Listener) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -188,11 +191,11 @@ func (p *adminPort) url() string {
 	return "http://" + local.Reachable(at.AddrPort())
 }
 
-// began is the start time of this process.
-var began = time.Now()
+// processStart is the start time of this process.
+var processStart = time.Now()
 
-// serveAdmin makes the admin port serve health, metrics, and the lookout's view of the quorum.
-func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *monitor.Monitor, members memberMetrics) {
+// serveAdmin makes the admin port serve health, metrics, and the monitor's view of the quorum.
+func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, mon *monitor.Monitor, members memberMetrics) {
 	files := replay.Options{Dir: historyDir(p.Config), Roots: p.Config.ZnodeParents, Kind: "hquorum", Log: p.Log}
 	files.Corrected, files.KeepDepartures = shimsource.Corrector(p.server.Server), p.Config.KeepDepartures
 	networks, _ := p.Config.Networks() // validated at the start
@@ -200,18 +203,18 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *m
 		On: p.Config.HBaseChecks, Counters: p.Config.HBaseCounters, Networks: networks, Server: p.server.Server,
 	}
 	site := web.New(ctx, web.Options{
-		Lookout: seen,
+		Lookout: mon,
 		HBase:   p.HBase,
 		Named:   p.Config.ZnodeParents,
 		Checks:  checks,
 		Past:    files,
 		NoPast:  "this hquorum keeps no history: set --keep-history",
-		Began:   began,
+		Began:   processStart,
 		Log:     p.Log,
 	})
 	p.closers.add(site.Close)
 	b := p.server.Backend
-	addAdmin(site.Present, web.ByAudience(seen, func(view *monitor.Monitor, trusted bool) http.Handler {
+	addAdmin(site.Present, web.ByAudience(mon, func(view *monitor.Monitor, trusted bool) http.Handler {
 		words := p.server.Words()
 		if !trusted {
 			words = words.Public()
@@ -224,7 +227,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, seen *m
 	p.admin.resume(site)
 	p.admin.logAddress()
 	group.Go(func() error {
-		_ = seen.Run(ctx) // it returns only ctx's error
+		_ = mon.Run(ctx) // it returns only ctx's error
 		return nil
 	})
 	group.Go(func() error { return <-p.admin.ended })

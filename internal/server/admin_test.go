@@ -14,9 +14,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-// TestHealthTellsTrouble checks that the health endpoint reports a database problem even while the server itself is
-// healthy.
-func TestHealthTellsTrouble(t *testing.T) {
+// TestHealthReportsAStorageProblem checks that the health endpoint reports a database problem even while the server
+// itself is healthy.
+func TestHealthReportsAStorageProblem(t *testing.T) {
 	store := memstore.New()
 	defer store.Close()
 	var trouble error
@@ -49,7 +49,7 @@ func TestHealthTellsTrouble(t *testing.T) {
 	}
 }
 
-func TestHealthTellsOfAMissingPort(t *testing.T) {
+func TestHealthReportsAMissingPort(t *testing.T) {
 	store, p := memstore.New(), &ports{}
 	defer store.Close()
 	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), PortProblem: p.missing}, store)

@@ -14,14 +14,17 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
-// lostTree reports whether err says that the stored tree is damaged or gone, rather than out of reach.
+// This file builds the instructions for recovering a tree from the history, which errors and findings include.
+
+// lostTree reports whether err means that the stored tree is damaged or gone, rather than unreachable.
 func lostTree(err error) bool {
 	return errors.Is(err, zkserver.ErrDamaged) || errors.Is(err, datadir.ErrMissing) ||
 		errors.As(err, new(fault.DamageError))
 }
 
-// stepsFromHistory says how a single server gets its tree back from its history, or returns "" if it has none, or if
-// that does not help against cause. The data directory stays in place, because it may be a mount point.
+// stepsFromHistory returns instructions for recovering the tree of a single server from its history. It returns "" if
+// the server has no history, or if that would not fix cause. The instructions leave the data directory in place,
+// because it may be a mount point.
 func stepsFromHistory(o config.Options, cause error) string {
 	history := historyDir(o)
 	if !lostTree(cause) || !o.Alone() || history == "" {
@@ -40,7 +43,8 @@ func stepsFromHistory(o config.Options, cause error) string {
 		pathArgument(history), aside, pathArgument(o.DataDir), textfmt.ShellQuote(o.External.Prefix))
 }
 
-// restoreSteps returns the doctor's words for restoring a zxid from this server's history, or nil if it keeps none.
+// restoreSteps returns a function that gives the doctor's instructions for restoring the tree as of a zxid from this
+// server's history. It returns nil if the server keeps no history.
 func restoreSteps(o config.Options) func(zxid int64) string {
 	history := historyDir(o)
 	if history == "" {
@@ -62,7 +66,7 @@ func restoreSteps(o config.Options) func(zxid int64) string {
 	}
 }
 
-// pathArgument returns a path for a command that may run in another directory.
+// pathArgument returns path as an absolute, shell-quoted argument, for a command that may run in another directory.
 func pathArgument(path string) string {
 	absolute, _ := filepath.Abs(path)
 	return textfmt.ShellQuote(cmp.Or(absolute, path))

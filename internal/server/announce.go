@@ -15,6 +15,8 @@ import (
 	"github.com/hquorum/hquorum/internal/web"
 )
 
+// This file announces the server to commands on the same machine, through the socket of package local.
+
 // announce lets commands on this machine find the server. Call it only once the server has its client ports: until
 // then, commands without flags must reach the ZooKeeper that holds them.
 func (p *process) announce(ctx context.Context, listeners []net.Listener) {

@@ -71,8 +71,8 @@ func checkDataDir(o config.Options) error {
 		"a restored or rebuilt etcd", err)
 }
 
-// checkMembers refuses a list of members that cannot work, and warns of one that looks wrong. A server that has data
-// starts if it can, because its data names the members, and it may have run with this list for a long time.
+// checkMembers refuses a list of members that cannot work, and warns about one that looks wrong. A server that has data
+// starts whenever it can, because its data names the members, and it may have run with this list for a long time.
 func checkMembers(o config.Options, log zerolog.Logger) error {
 	empty := !datadir.Dir{Path: o.DataDir}.HasEtcd()
 	for _, finding := range o.ReviewMembers(peers.ThisMachine()) {
@@ -114,8 +114,8 @@ func writable(path string) error {
 	return nil
 }
 
-// secretWeaknesses reads the members' secret, and returns a function that says why strangers might know it, or "".
-// That function judges the secret that was read, because a member keeps using it until it restarts.
+// secretWeaknesses reads the members' secret, and returns a function that describes why outsiders might know it, or
+// returns "". The function evaluates the secret as it was read here, because a member keeps using it until it restarts.
 func secretWeaknesses(o config.Options) func() string {
 	secrets, _ := peers.ReadSecrets(o.Member.SecretFile) // there may be none, and the backend reports any other error
 	return func() string { return strings.Join(secrets.Weaknesses(o.Member.SecretFile), ", and ") }

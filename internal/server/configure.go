@@ -20,9 +20,11 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// shimConfig converts the options to a zkserver.Config. process.configure adds the parts that depend on the running
+// This file translates the server's options into a zkserver.Config, including the hooks that know about HBase.
+
+// serverConfig converts the options to a zkserver.Config. process.configure adds the parts that depend on the running
 // process.
-func shimConfig(
+func serverConfig(
 	o config.Options, own *credentials, observers *supervisor.Supervisor, log zerolog.Logger,
 ) (zkserver.Config, error) {
 	c := o.Config
@@ -85,7 +87,7 @@ func historyDir(o config.Options) string {
 	return filepath.Join(o.DataDir, "history")
 }
 
-// guardTimeout is how long a write waits for the guard. The tree stands still meanwhile.
+// guardTimeout is how long a write waits for the guard. The tree cannot change in the meantime.
 const guardTimeout = 500 * time.Millisecond
 
 // supervisedGuard returns a zkserver.Config.Guard that allows a write if the policy panics or hangs on it.
@@ -103,7 +105,8 @@ func supervisedGuard(policy *guard.Policy, part *supervisor.Part) func(conn.Guar
 	}
 }
 
-// lentTree lets another goroutine read the tree for as long as the lender holds the tree's lock. Then it is empty.
+// lentTree lets another goroutine read the tree while the lender holds the tree's lock. After takeBack, it appears
+// empty.
 type lentTree struct {
 	mu   sync.Mutex
 	tree conn.Tree

@@ -31,6 +31,13 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file detects that an external etcd has lost writes because it was restored or rebuilt. The server records the
+// last state of the tree in the file SEEN in its data directory, and compares etcd with it at the next start. Package
+// rollback decides what follows.
+//
+// If etcd lacks writes that this server has seen while other servers serve it, the server leaves a dispute note in etcd
+// and refuses to start. Only the operator can end a dispute.
+
 // continuity detects that an external etcd was restored or rebuilt since the server last ran, and keeps track of
 // --restored with either kind of etcd. Its fields do not change after the start.
 type continuity struct {
@@ -47,12 +54,13 @@ type continuity struct {
 type startFacts struct {
 	rollback.Facts
 	seen    lastSeen
-	dispute rollback.Dispute // the note that this server has left
+	dispute rollback.Dispute // the note that this server has left in etcd
 	hasTree bool
-	zetcd   bool // zetcd's znodes are why a tree is Required
+	zetcd   bool // etcd has zetcd's znodes, which makes a tree Required
 }
 
-// check carries out what rollback.Decide says about an external etcd. Zxids must continue above floor.
+// check compares an external etcd with what this server remembers, and carries out the result of rollback.Decide. New
+// zxids must be above floor. hasRelay means that the server accepts forwarded writes.
 func (c *continuity) check(ctx context.Context, s *instance.Instance, hasRelay bool) (floor znode.Zxid, err error) {
 	f, err := c.gather(ctx, s, hasRelay)
 	if err != nil {
@@ -70,7 +78,7 @@ func (c *continuity) check(ctx context.Context, s *instance.Instance, hasRelay b
 	case rollback.Report:
 		floor, err = f.seen.Zxid, c.report(ctx, f.Claim, "etcd lacks writes that this server has seen")
 		if f.seen.Disputed = errors.Is(err, rollback.ErrDisputed); f.seen.Disputed {
-			_ = c.writeSeen(f.seen) // the note in etcd says the same
+			_ = c.writeSeen(f.seen) // the note in etcd records the same
 			err = c.leaveToOperator(ctx, s, f)
 		}
 	}
@@ -91,11 +99,11 @@ func (c *continuity) check(ctx context.Context, s *instance.Instance, hasRelay b
 	return floor, err
 }
 
-// gather reads the facts. It writes nothing.
+// gather collects the input for rollback.Decide. It writes nothing.
 func (c *continuity) gather(ctx context.Context, s *instance.Instance, hasRelay bool) (f startFacts, err error) {
 	f.seen = c.readSeen()
 	if f.Facts, err = rollback.Check(ctx, s.Store, f.seen.Mark); err != nil && !errors.Is(err, zkserver.ErrDamaged) {
-		return f, err // after damage, loading looks for an intact copy, and says what to do
+		return f, err // after damage, loading looks for an intact copy, and gives advice
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
@@ -109,7 +117,7 @@ func (c *continuity) gather(ctx context.Context, s *instance.Instance, hasRelay 
 		return f, etcd.Classify(err, store.ErrUnavailable)
 	}
 	f.hasTree = len(meta.Kvs) > 0
-	// Every release writes the meta key once when it founds an empty tree, and at least twice when it restores one.
+	// Every release writes the meta key once when it creates an empty tree, and at least twice when it restores one.
 	f.Imported = c.joining || f.hasTree && meta.Kvs[0].Version > 1
 	f.Remembers, f.Elsewhere = f.seen.Zxid != 0, f.seen.elsewhere(c.config.External.Endpoints)
 	f.Disputed, f.Posted = f.seen.Disputed, f.dispute.After != 0
@@ -132,7 +140,7 @@ func (c *continuity) gather(ctx context.Context, s *instance.Instance, hasRelay 
 	return f, nil
 }
 
-// refuseEtcd says why the server does not start on a prefix without its tree.
+// refuseEtcd returns the error with which the server refuses to start on a prefix that lacks its tree.
 func (c *continuity) refuseEtcd(f startFacts) error {
 	if f.zetcd {
 		own := fault.LostServer{Endpoints: c.config.External.Endpoints, Prefix: c.config.External.Prefix}
@@ -153,7 +161,7 @@ func (c *continuity) refuseEtcd(f startFacts) error {
 		found, c.config.Location(), why, rescueAdvice(c.config), accept)
 }
 
-// leaveToOperator tells the other servers of a dispute, and returns the operator's choices.
+// leaveToOperator notifies the other servers of a dispute, and returns an error that lists the operator's choices.
 func (c *continuity) leaveToOperator(ctx context.Context, s *instance.Instance, f startFacts) error {
 	dispute := rollback.Dispute{Loss: f.Claim.Loss}
 	if err := setDispute(ctx, s, rollback.Disputes.Put(configuredName(c.config), dispute)); err != nil {
@@ -167,7 +175,8 @@ func (c *continuity) leaveToOperator(ctx context.Context, s *instance.Instance, 
 		"from a backup, start once with --restored, which ends all older sessions", why, c.seenFile())
 }
 
-// assumeLoss ends all sessions, unless other servers serve: they have had --restored, too, or it is left over.
+// assumeLoss ends all sessions because of --restored, unless other servers already serve. In that case they were
+// started with --restored too, or the option is left over from an earlier start.
 func (c *continuity) assumeLoss(ctx context.Context, s *instance.Instance, f startFacts) error {
 	claim, err := rollback.Assume(ctx, s.Store)
 	if err == nil && claim != nil {
@@ -180,13 +189,13 @@ func (c *continuity) assumeLoss(ctx context.Context, s *instance.Instance, f sta
 	switch {
 	case errors.Is(err, rollback.ErrDisputed):
 		c.log.Warn().Msg("other servers already serve this etcd, so --restored ends no further sessions")
-	case !errors.Is(err, zkserver.ErrDamaged): // loading says what to do about damage
+	case !errors.Is(err, zkserver.ErrDamaged): // loading gives advice about damage
 		return err
 	}
 	return nil
 }
 
-// report calls claim.Report, and says meanwhile why the start takes longer.
+// report calls claim.Report. Meanwhile, the log and the admin port show why the start takes longer.
 func (c *continuity) report(ctx context.Context, claim *rollback.Claim, why string) error {
 	why += ": finding out whether other servers serve it"
 	c.log.Warn().Msg(why)
@@ -194,7 +203,7 @@ func (c *continuity) report(ctx context.Context, claim *rollback.Claim, why stri
 	return claim.Report(ctx, timeouts.ForTick(c.config.TickTime))
 }
 
-// setDispute writes or removes this server's note for the servers that serve.
+// setDispute commits op, which writes or deletes this server's dispute note. The running servers read that note.
 func setDispute(ctx context.Context, s *instance.Instance, op store.Op) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Silence)
 	defer cancel()
@@ -202,7 +211,8 @@ func setDispute(ctx context.Context, s *instance.Instance, op store.Op) error {
 	return err
 }
 
-// watchForDispute leaves the note if a dispute arises while the server runs. It returns then, or when ctx ends.
+// watchForDispute writes the dispute note if a dispute arises while the server runs. It returns after that, or when ctx
+// ends.
 func (c *continuity) watchForDispute(ctx context.Context, s *instance.Instance) {
 	for !c.config.Embedded() && timeouts.Sleep(ctx, time.Second) == nil {
 		d, disputed := errors.AsType[rollback.Dispute](s.Lost())
@@ -229,7 +239,7 @@ type lastSeen struct {
 	// Endpoints is where the server has seen that state. Releases before 1.8.0 leave it out.
 	Endpoints []string `json:"endpoints,omitempty"`
 	rollback.Mark
-	// Disputed means that other servers have served without that state.
+	// Disputed means that other servers have served an etcd that lacks that state.
 	Disputed bool `json:"disputed,omitempty"`
 }
 
@@ -266,7 +276,8 @@ func (c *continuity) writeSeen(seen lastSeen) error {
 	return overwrite(c.seenFile(), text)
 }
 
-// keepSeen updates the file every second. It ignores errors, because a stale file only weakens the check.
+// keepSeen updates the file SEEN every second until ctx ends. It ignores errors, because a stale file only weakens the
+// check.
 func (c *continuity) keepSeen(ctx context.Context, s *instance.Instance) {
 	if c.config.Embedded() {
 		return
@@ -294,7 +305,7 @@ func (c *continuity) restoredAgain() bool {
 	return c.config.Restored && err == nil
 }
 
-// rememberRestored updates the marker, and sets c.restoredProblem. Call it once the option has had its effect.
+// rememberRestored updates the marker file, and sets c.restoredProblem. Call it after --restored has taken effect.
 func (c *continuity) rememberRestored() {
 	switch name := c.restoredFile(); {
 	case !c.config.Restored:
@@ -313,8 +324,8 @@ func (c *continuity) rememberRestored() {
 	}
 }
 
-// lockExternalDir takes the data directory of a server on an external etcd. The tree is not there, but only what the
-// server writes there tells it later that etcd was restored or rebuilt.
+// lockExternalDir locks the data directory of a server on an external etcd. The directory does not hold the tree, but
+// only its files let the server detect later that etcd was restored or rebuilt.
 func (p *process) lockExternalDir() error {
 	if p.Config.Embedded() {
 		return nil
@@ -339,8 +350,9 @@ func OnExternalEtcd(dir string) bool {
 	return err == nil && !datadir.Dir{Path: dir}.HasEtcd()
 }
 
-// checkOwner refuses a data directory that another quorum's server has used. That server would lose what it remembers
-// of its tree, and its history would show another one. A server that joins a ZooKeeper is told to start anew.
+// checkOwner refuses a data directory that a server of another quorum has used. That server would lose what it
+// remembers of its tree, and its history would show a different tree. A server that joins a ZooKeeper is exempt,
+// because joining is an instruction to start anew.
 func checkOwner(o config.Options) error {
 	const another = "give this server another --data-dir"
 	switch seen := readSeen(o.DataDir); {
@@ -358,7 +370,7 @@ func checkOwner(o config.Options) error {
 	return nil
 }
 
-// rescueAdvice says how to get the tree back into an external etcd that has lost it.
+// rescueAdvice returns instructions for putting the tree back into an external etcd that has lost it.
 func rescueAdvice(o config.Options) string {
 	s := fault.LostServer{Endpoints: o.External.Endpoints, Prefix: o.External.Prefix}
 	if dir := historyDir(o); dir != "" {

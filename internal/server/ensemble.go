@@ -10,8 +10,8 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
-// ensembleOf returns what ZooKeeper's monitoring expects to hear about the quorum. embedded means that etcd runs in
-// this process.
+// ensembleOf returns the figures about the quorum that monitoring tools for ZooKeeper expect. embedded means that etcd
+// runs in this process.
 func ensembleOf(m *membership.Membership, embedded bool) (e admin.Ensemble) {
 	for _, member := range m.Members {
 		if member.Role != membership.MemberLearner {
@@ -47,7 +47,7 @@ func etcdCounters(metrics prometheus.Gatherer) *admin.Etcd {
 }
 
 // electionMetrics returns a gatherer that includes etcd's count of elections, and is cheap enough to be read every
-// second. etcd does not export that counter, but an attempt to register its twin returns it.
+// second. etcd does not export that counter, but an attempt to register an identical one returns it.
 func electionMetrics() prometheus.Gatherer {
 	twin := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "etcd_server_leader_changes_seen_total", Help: "The number of leader changes seen.",

@@ -24,6 +24,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file manages the small files next to an embedded etcd's directory: ZXID holds the last zxid, LEFT means that a
+// ZooKeeper serves the tree again, and RESTORING marks an unfinished restore.
+
 // zxidFile stores the last zxid next to the embedded etcd's directory, so that the server can detect an older copy of
 // that directory. There is no such file with an external etcd.
 type zxidFile struct {
@@ -85,13 +88,13 @@ func overwrite(name string, text []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// Survive makes the stopped member in dir a quorum of its own. Clients may have seen zxids of the lost members, so
-// the next start ends their sessions and raises the zxids by a day, as with --restored.
+// Survive turns the stopped member in dir into a quorum of one. Clients may have seen zxids that only the lost members
+// had, so the next start ends their sessions and advances the zxids by a day's worth, as with --restored.
 func Survive(ctx context.Context, dir string) (err error) {
 	if err := backend.Survive(ctx, backend.EmbeddedConfig{Dir: dir, Log: zerolog.Nop()}); err != nil {
 		return err
 	}
-	release, err := datadir.Lock(dir) // which gives root's new files to the directory's owner
+	release, err := datadir.Lock(dir) // this also gives root's new files to the directory's owner
 	if err != nil {
 		return err
 	}
@@ -153,10 +156,10 @@ func serveLater(ctx context.Context, h migrate.Host, log zerolog.Logger) error {
 
 // restoringFile returns the path of a marker file that exists while a restore fills a new data directory. The restore
 // also records in etcd that it has begun, but etcd takes a moment to start. If the restore is killed before that, the
-// file keeps a server from founding an empty quorum there.
+// file keeps a server from bootstrapping an empty quorum there.
 func restoringFile(o config.Options) string { return filepath.Join(o.DataDir, "RESTORING") }
 
-// BeginRestore keeps servers from founding a quorum in the data directory until EndRestore is called. It ignores
+// BeginRestore keeps servers from bootstrapping a quorum in the data directory until EndRestore is called. It ignores
 // errors, because the restore runs into the same ones and explains them.
 func BeginRestore(o config.Options) {
 	if !o.RequireData && o.CheckDir() == nil && disk.MakeDir(o.DataDir) == nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestZxidFile checks that the last zxid survives a restart, and that the server starts even if a power cut has left
-// an empty file or zeros.
-func TestZxidFile(t *testing.T) {
+// TestZxidFileSurvivesRestartsAndPowerCuts checks that the last zxid survives a restart, and that the server starts
+// even if a power cut has left an empty file or zeros.
+func TestZxidFileSurvivesRestartsAndPowerCuts(t *testing.T) {
 	o := config.Options{DataDir: t.TempDir()}
 	check := func(want znode.Zxid) *zxidFile {
 		t.Helper()

@@ -26,55 +26,62 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// progress tracks the state of the move from ZooKeeper, and of the way back.
+// This file holds the server's part in the move from a ZooKeeper, and in the way back to it. progress tracks the stage
+// of the move, and watches whether the former ZooKeeper still runs. wayBack carries out `hquorum leave` and `hquorum
+// stay`.
+
+// progress tracks the state of the move from ZooKeeper, and of the way back. Only sighting changes after the start.
 type progress struct {
-	server  *zkserver.Server
-	address string        // of the client port; empty without a plain one
-	via     access.Access // how the copy reached the ZooKeeper; zero without the option join
-	members func() *membership.Membership
-	waits   func() bool // for the client port
-	seen    atomic.Pointer[ensemble.Sighting]
+	server       *zkserver.Server
+	address      string        // of the client port; empty without a plain one
+	formerAccess access.Access // how the copy reached the ZooKeeper; zero without the option join
+	members      func() *membership.Membership
+	waitsForPort func() bool // reports whether the server lacks its client port
+	sighting     atomic.Pointer[ensemble.Sighting]
 }
 
-// formerInterval is the time between two looks for the former ZooKeeper.
-const formerInterval = 2 * time.Second
+// formerProbeInterval is the time between two probes of the former ZooKeeper.
+const formerProbeInterval = 2 * time.Second
 
-// follow looks for the former ZooKeeper until ctx ends. That needs no majority.
+// follow probes the former ZooKeeper until ctx ends. It works without a majority.
 func (p *progress) follow(ctx context.Context) error {
 	for ctx.Err() == nil {
-		p.look(ctx, formerInterval)
-		_ = timeouts.Sleep(ctx, formerInterval) // the loop ends with ctx
+		p.probeFormer(ctx, formerProbeInterval)
+		_ = timeouts.Sleep(ctx, formerProbeInterval) // the loop ends with ctx
 	}
 	return nil
 }
 
-// look looks for the former ZooKeeper now. If that has a majority, look withdraws a handover that is still pending.
-func (p *progress) look(ctx context.Context, timeout time.Duration) ensemble.Sighting {
+// probeFormer probes the former ZooKeeper now. If that has a majority, it withdraws a handover that is still pending.
+func (p *progress) probeFormer(ctx context.Context, timeout time.Duration) ensemble.Sighting {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	at, servers, via := mirror.PositionOf(p.server), p.server.Replica().Former(), p.via
-	if servers == "" && (p.server.Left() || p.waits()) { // its hosts are unknown, but it may have this server's port
+	at, servers, via := mirror.PositionOf(p.server), p.server.Replica().Former(), p.formerAccess
+	// The ZooKeeper's hosts may be unknown, but it may be the program that has this server's port.
+	if servers == "" && (p.server.Left() || p.waitsForPort()) {
 		servers, via = p.address, access.Access{}
 	}
 	seen := ensemble.Former(ctx, servers, via)
 	if !errors.Is(ctx.Err(), context.Canceled) {
-		p.seen.Store(&seen)
+		p.sighting.Store(&seen)
 	}
 	if seen.Majority {
-		_ = at.Settle(ctx, true) // the next look tries again
+		_ = at.Settle(ctx, true) // the next probe tries again
 	}
 	return seen
 }
 
-// last returns the result of the last look.
-func (p *progress) last() ensemble.Sighting { return *cmp.Or(p.seen.Load(), &ensemble.Sighting{}) }
+// lastSighting returns the result of the last probe.
+func (p *progress) lastSighting() ensemble.Sighting {
+	return *cmp.Or(p.sighting.Load(), &ensemble.Sighting{})
+}
 
 func (p *progress) stage(m *membership.Membership) migrate.Stage {
 	left := p.server.Left()
 	f := migrate.StageFacts{
 		Loaded: true, Left: left, Copy: !left && p.server.Source() != nil,
 		Withdrawn: left && mirror.PositionOf(p.server).Withdrawn(), CanReturn: p.server.Replica().CanReturn(),
-		Majority: m.Survives >= 0, Running: p.last().Running,
+		Majority: m.Survives >= 0, Running: p.lastSighting().Running,
 	}
 	for _, member := range m.Members {
 		if member.Move == string(migrate.Copying) {
@@ -87,9 +94,9 @@ func (p *progress) stage(m *membership.Membership) migrate.Stage {
 	return migrate.StageOf(f)
 }
 
-// now looks for the former ZooKeeper, and returns the stage.
-func (p *progress) now(ctx context.Context) migrate.Stage {
-	p.look(ctx, formerInterval)
+// currentStage probes the former ZooKeeper, and returns the stage of the move.
+func (p *progress) currentStage(ctx context.Context) migrate.Stage {
+	p.probeFormer(ctx, formerProbeInterval)
 	return p.stage(p.members())
 }
 
@@ -101,25 +108,25 @@ func (p *progress) describe(m *membership.Membership) *membership.Move {
 	}
 	move := &membership.Move{State: string(s.State), Serves: s.Serves, Next: s.Next}
 	if s.State == migrate.Contested {
-		move.Rivals = p.last().Running
+		move.Rivals = p.lastSighting().Running
 	}
 	return move
 }
 
 // awaitTurn waits until this server may try to open its client ports, or ctx ends.
 //
-// A server that has found its port taken leaves it alone while the ZooKeepers have a majority. Otherwise the restart
-// of one of them would put two quorums behind the addresses of one.
+// A server that has found its port in use leaves it alone while the ZooKeepers have a majority. Otherwise it would take
+// the port when one of them restarts, and the clients' list of addresses would lead to two different quorums.
 func (p *progress) awaitTurn(ctx context.Context) {
 	const settleTimeout, lookTimeout = time.Second, 200 * time.Millisecond
 	for began := time.Now(); ctx.Err() == nil; _ = timeouts.Sleep(ctx, 10*time.Millisecond) {
 		switch {
-		case p.server.Source() != nil, p.waits() && p.last().Majority:
+		case p.server.Source() != nil, p.waitsForPort() && p.lastSighting().Majority:
 			began = time.Now()
 		case !mirror.PositionOf(p.server).Pending():
 			return
 		case time.Since(began) > settleTimeout: // the server that began the handover may have died
-			seen := p.look(ctx, lookTimeout)
+			seen := p.probeFormer(ctx, lookTimeout)
 			if !seen.Majority {
 				return
 			}
@@ -130,11 +137,11 @@ func (p *progress) awaitTurn(ctx context.Context) {
 // wayBack carries out the orders to go back to a ZooKeeper, or to stay.
 type wayBack struct {
 	*progress
-	keys   peerstatus.Keys
-	name   string                                      // of this member
-	paused func(command string, from, until time.Time) // records a period in which no client was served
-	// ask requests a path from the other members, as peerstatus.Collector.Each does.
-	ask func(ctx context.Context, path string, read func(io.Reader) error) error
+	keys        peerstatus.Keys
+	name        string                                      // of this member
+	recordPause func(command string, from, until time.Time) // records a period in which no client was served
+	// askPeers requests a path from the other members, as peerstatus.Collector.Each does.
+	askPeers func(ctx context.Context, path string, read func(io.Reader) error) error
 }
 
 const (
@@ -146,7 +153,7 @@ const (
 
 // Route is what a server knows about the way back.
 type Route struct {
-	// Refusal says why the quorum cannot leave now. If it is set, the other fields are not.
+	// Refusal is the reason why the quorum cannot leave now. If it is set, the other fields are not.
 	Refusal string
 	// Servers describes the former ZooKeeper, as for ensemble.Former. Members names hquorum's other members.
 	Servers string
@@ -176,7 +183,7 @@ func (r *Route) Served() error {
 
 // route carries out FindRoute.
 func (w *wayBack) route(ctx context.Context) (Route, error) {
-	if _, refusal := w.now(ctx).After(migrate.CommandLeave); refusal != nil {
+	if _, refusal := w.currentStage(ctx).After(migrate.CommandLeave); refusal != nil {
 		return Route{Refusal: refusal.Error()}, nil //nolint:nilerr // the refusal is the answer
 	}
 	return w.read(ctx)
@@ -201,27 +208,28 @@ func (w *wayBack) read(ctx context.Context) (Route, error) {
 	return r, nil
 }
 
-// permit returns the route, and the state to which a command leads. It fails if the stage refuses, or if the files on
-// any member's machine show that one has served since the quorum left.
+// permit returns the route, and the state to which a command leads. It fails if the current stage does not allow the
+// command, or if the files on any member's machine show that a ZooKeeper has served since the quorum left.
 func (w *wayBack) permit(ctx context.Context, c migrate.Command) (Route, migrate.State, error) {
 	r, err := w.read(ctx)
 	if err == nil && r.Left {
 		err = cmp.Or(r.Served(), w.servedElsewhere(ctx))
 	}
-	next, refusal := w.now(context.WithoutCancel(ctx)).After(c) // last, because the other steps can wait
+	next, refusal := w.currentStage(context.WithoutCancel(ctx)).After(c) // last, because the other steps can wait
 	return r, next, cmp.Or(refusal, err)
 }
 
-// servedElsewhere returns what Route.Served returns on another member. A member that does not answer has no evidence.
+// servedElsewhere asks the other members for the result of their Route.Served. A member that does not respond counts as
+// having no evidence.
 func (w *wayBack) servedElsewhere(ctx context.Context) (served error) {
-	ctx, cancel := context.WithTimeout(ctx, formerInterval)
+	ctx, cancel := context.WithTimeout(ctx, formerProbeInterval)
 	defer cancel()
-	_ = w.ask(ctx, servedPath, func(answer io.Reader) error {
-		var line orderLine[string]
-		if err := json.NewDecoder(answer).Decode(&line); err != nil || line.Said == "" {
+	_ = w.askPeers(ctx, servedPath, func(answer io.Reader) error {
+		var response orderResponse[string]
+		if err := json.NewDecoder(answer).Decode(&response); err != nil || response.Result == "" {
 			return io.EOF // ask the next one
 		}
-		served = errors.New(line.Said)
+		served = errors.New(response.Result)
 		return nil
 	})
 	return served
@@ -236,7 +244,7 @@ func (w *wayBack) servedHere(ctx context.Context) (evidence string, err error) {
 	return evidence, err
 }
 
-// leave carries out Leave. It returns leftBefore if the quorum had already left.
+// leave carries out Leave. It returns alreadyLeft if the quorum had already left.
 func (w *wayBack) leave(ctx context.Context, to persistence.Member) (string, error) {
 	r, _, err := w.permit(ctx, migrate.CommandLeave)
 	if err != nil {
@@ -247,7 +255,7 @@ func (w *wayBack) leave(ctx context.Context, to persistence.Member) (string, err
 		return "", err
 	}
 	if r.Left {
-		return leftBefore, nil
+		return alreadyLeft, nil
 	}
 	return "", w.server.Leave(ctx)
 }
@@ -258,7 +266,7 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 	if err == nil && next == migrate.Moved {
 		err = w.cancel(ctx)
 	}
-	running := strings.Join(w.last().Running, ", ")
+	running := strings.Join(w.lastSighting().Running, ", ")
 	switch {
 	case err != nil:
 		return "", err
@@ -271,15 +279,15 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 	case !forGood:
 		return nothingToCancel, nil
 	}
-	said := "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
+	message := "the way back to ZooKeeper is given up: sessions opened from now on would not survive a move back"
 	if running != "" {
-		said += ". A ZooKeeper runs at " + running + ", and hquorum no longer looks for it: " +
+		message += ". A ZooKeeper runs at " + running + ", and hquorum no longer looks for it: " +
 			"stop it if it is the old one"
 	}
-	return said, w.server.StayForGood(ctx)
+	return message, w.server.StayForGood(ctx)
 }
 
-// handedOver reports whether hquorum is the quorum, and running ZooKeepers can no longer make it step back.
+// handedOver reports whether the handover to hquorum is final, so that running ZooKeepers can no longer undo it.
 func (w *wayBack) handedOver() bool {
 	return !mirror.PositionOf(w.server).Pending() && !w.server.Left()
 }
@@ -293,15 +301,15 @@ func (w *wayBack) cancel(ctx context.Context) error {
 	err := at.Commit(ctx, at.Begin())
 	if err == nil {
 		at = mirror.PositionOf(w.server)
-		err = at.Settle(ctx, w.look(ctx, formerInterval).Majority)
+		err = at.Settle(ctx, w.probeFormer(ctx, formerProbeInterval).Majority)
 	}
 	if err != nil {
 		return fmt.Errorf("hquorum stay may still take effect, so see hquorum status before you go on: %w", err)
 	}
-	if w.server.Source() != nil || w.last().Majority {
+	if w.server.Source() != nil || w.lastSighting().Majority {
 		return errors.New(w.stage(w.members()).String())
 	}
-	w.paused("stay", time.UnixMilli(source.Since), time.Now())
+	w.recordPause("stay", time.UnixMilli(source.Since), time.Now())
 	return nil
 }
 

@@ -27,6 +27,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file holds both sides of the orders, which are requests that a command sends to a running server through the
+// socket in its data directory. The exported functions send them, and handleOrders registers the handlers.
+
 // The paths of the orders that a server accepts on the socket in its data directory.
 const (
 	leavePath    = "/leave"
@@ -37,8 +40,8 @@ const (
 	verifyPath   = "/verify"
 )
 
-// leftBefore is the answer of a server that has already left.
-const leftBefore = "it has left before"
+// alreadyLeft is the answer of a server that has already left.
+const alreadyLeft = "it has left before"
 
 // FindRoute asks the server running in dir about the way back. The route is nil if the server is starting.
 func FindRoute(ctx context.Context, dir string) (*Route, error) {
@@ -53,8 +56,8 @@ func FindRoute(ctx context.Context, dir string) (*Route, error) {
 // serves clients. to names that ZooKeeper's directories. before is true if the quorum had already left.
 func Leave(ctx context.Context, dir string, to persistence.Member) (before bool, err error) {
 	query := url.Values{"dir": {to.Dir}, "logs": {to.Logs}}
-	said, err := order[string](ctx, backend.Manage(dir), leavePath+"?"+query.Encode())
-	return said == leftBefore, err
+	result, err := order[string](ctx, backend.Manage(dir), leavePath+"?"+query.Encode())
+	return result == alreadyLeft, err
 }
 
 // Stay orders the server running in dir to cancel Leave, and returns a description of what it did.
@@ -72,8 +75,8 @@ func Snapshot(ctx context.Context, dir string, packing snapshot.Packing) (io.Rea
 	return backend.Manage(dir).Read(ctx, snapshotPath+"?packing="+url.QueryEscape(string(packing)))
 }
 
-// takeOrders registers the handlers for all orders on the socket of s.
-func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerolog.Logger) {
+// handleOrders registers the handlers for all orders on the socket of s.
+func handleOrders(s *instance.Instance, back *wayBack, o config.Options, log zerolog.Logger) {
 	s.Backend.Handle(http.MethodPost+" "+routePath, orderHandler(back.route))
 	s.Backend.Handle(http.MethodPost+" "+leavePath, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		to := persistence.Member{Dir: r.FormValue("dir"), Logs: r.FormValue("logs")}
@@ -83,32 +86,32 @@ func takeOrders(s *instance.Instance, back *wayBack, o config.Options, log zerol
 		stay := func(ctx context.Context) (string, error) { return back.stay(ctx, path == forGoodPath) }
 		s.Backend.Handle(http.MethodPost+" "+path, orderHandler(stay))
 	}
-	s.Backend.Handle(verifyPath, frugally(verifyHandler(s, o)))
-	takeCrashOrders(s, o)
-	s.Backend.Handle(snapshotPath, frugally(snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger())))
+	s.Backend.Handle(verifyPath, withSecondTree(verifyHandler(s, o)))
+	handleCrashOrders(s, o)
+	s.Backend.Handle(snapshotPath, withSecondTree(snapshotHandler(s, o, log.With().Str("part", "snapshot").Logger())))
 }
 
-// orderLine is a server's answer to an order.
-type orderLine[T any] struct {
-	Said  T      `json:"said,omitempty"`
-	Error string `json:"error,omitempty"`
+// orderResponse is a server's answer to an order.
+type orderResponse[T any] struct {
+	Result T      `json:"said,omitempty"`
+	Error  string `json:"error,omitempty"`
 }
 
 // order sends an order to a server, and returns the answer.
-func order[T any](ctx context.Context, server *backend.Manager, path string) (said T, err error) {
+func order[T any](ctx context.Context, server *backend.Manager, path string) (result T, err error) {
 	answer, err := server.Order(ctx, path)
 	if err != nil {
-		return said, err
+		return result, err
 	}
 	defer answer.Close()
-	var line orderLine[T]
-	if err := json.NewDecoder(answer).Decode(&line); err != nil {
-		return said, fmt.Errorf("the server has stopped; its log says why: %w", err)
+	var response orderResponse[T]
+	if err := json.NewDecoder(answer).Decode(&response); err != nil {
+		return result, fmt.Errorf("the server has stopped; its log says why: %w", err)
 	}
-	if line.Error != "" {
-		return said, errors.New(line.Error)
+	if response.Error != "" {
+		return result, errors.New(response.Error)
 	}
-	return line.Said, nil
+	return response.Result, nil
 }
 
 // orderHandler returns a handler that runs do, and answers with its result.
@@ -117,12 +120,12 @@ func orderHandler[T any](do func(context.Context) (T, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), orderTimeout)
 		defer cancel()
-		var line orderLine[T]
+		var response orderResponse[T]
 		var err error
-		if line.Said, err = do(ctx); err != nil {
-			line = orderLine[T]{Error: err.Error()}
+		if response.Result, err = do(ctx); err != nil {
+			response = orderResponse[T]{Error: err.Error()}
 		}
-		_ = json.NewEncoder(w).Encode(line) // the caller may have gone
+		_ = json.NewEncoder(w).Encode(response) // the caller may have gone
 	})
 }
 
@@ -189,9 +192,9 @@ func Expire(ctx context.Context, server *backend.Manager, host, by string) ([]Ex
 	return order[[]Expired](ctx, server, expirePath+"?"+url.Values{"host": {host}, "by": {by}}.Encode())
 }
 
-// takeCrashOrders registers the handlers for the orders that concern crashed servers.
-func takeCrashOrders(s *instance.Instance, o config.Options) {
-	takeOrder(s, detectionPath, func(context.Context, url.Values) (Detection, error) {
+// handleCrashOrders registers the handlers for the orders that concern crashed servers.
+func handleCrashOrders(s *instance.Instance, o config.Options) {
+	handleOrder(s, detectionPath, func(context.Context, url.Values) (Detection, error) {
 		d := Detection{Paused: shimsource.Mistakes(s.Mistakes())}
 		switch {
 		case !o.CrashDetection:
@@ -201,15 +204,15 @@ func takeCrashOrders(s *instance.Instance, o config.Options) {
 		}
 		return d, nil
 	})
-	takeOrder(s, resumePath, func(ctx context.Context, asked url.Values) ([]hbasemodel.Mistake, error) {
-		settled, err := s.ResumeCrashDetection(ctx, znode.Path(asked.Get("cluster")), asked.Get("by"))
+	handleOrder(s, resumePath, func(ctx context.Context, query url.Values) ([]hbasemodel.Mistake, error) {
+		settled, err := s.ResumeCrashDetection(ctx, znode.Path(query.Get("cluster")), query.Get("by"))
 		return shimsource.Mistakes(settled), err
 	})
-	takeOrder(s, expirePath, func(ctx context.Context, asked url.Values) (list []Expired, err error) {
+	handleOrder(s, expirePath, func(ctx context.Context, query url.Values) (list []Expired, err error) {
 		if o.KeepDepartures == 0 {
 			return nil, errors.New("with --keep-departures=0 hquorum does not know which sessions belong to servers")
 		}
-		all, err := s.Expire(ctx, asked.Get("host"), asked.Get("by"))
+		all, err := s.Expire(ctx, query.Get("host"), query.Get("by"))
 		for _, e := range all {
 			list = append(list, Expired{hbasemodel.SessionID(e.Session), e.Znodes, e.Heard})
 		}
@@ -217,20 +220,21 @@ func takeCrashOrders(s *instance.Instance, o config.Options) {
 	})
 }
 
-// takeOrder registers the handler for an order with query parameters. The order fails unless s is serving clients.
-func takeOrder[T any](s *instance.Instance, path string, do func(context.Context, url.Values) (T, error)) {
+// handleOrder registers the handler for an order with query parameters. The order fails unless s is serving clients.
+func handleOrder[T any](s *instance.Instance, path string, do func(context.Context, url.Values) (T, error)) {
 	s.Backend.Handle(http.MethodPost+" "+path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		orderHandler(func(ctx context.Context) (said T, err error) {
+		orderHandler(func(ctx context.Context) (result T, err error) {
 			if err := s.Health(); err != nil {
-				return said, err
+				return result, err
 			}
 			return do(ctx, r.URL.Query())
 		}).ServeHTTP(w, r)
 	}))
 }
 
-// StandIn opens the data of a stopped single server, such as the one that Survive leaves, and takes orders there until
-// end is called. It serves no clients. For a member of a larger quorum, the error matches backend.ErrCluster.
+// StandIn opens the data of a stopped single server, such as one that Survive has produced, and handles orders in its
+// place until end is called. It serves no clients. For a member of a larger quorum, the error matches
+// backend.ErrCluster.
 func StandIn(ctx context.Context, o config.Options) (end func() error, err error) {
 	file, err := readZxidFile(o)
 	if err != nil {
@@ -247,14 +251,14 @@ func StandIn(ctx context.Context, o config.Options) (end func() error, err error
 		return nil, err
 	}
 	alone := &progress{
-		server:  s.Server,
-		members: func() *membership.Membership { return &membership.Membership{} },
-		waits:   func() bool { return false },
+		server:       s.Server,
+		members:      func() *membership.Membership { return &membership.Membership{} },
+		waitsForPort: func() bool { return false },
 	}
-	takeOrders(s, &wayBack{
+	handleOrders(s, &wayBack{
 		progress: alone, keys: s.Store,
-		paused: func(string, time.Time, time.Time) {},
-		ask:    func(context.Context, string, func(io.Reader) error) error { return nil },
+		recordPause: func(string, time.Time, time.Time) {},
+		askPeers:    func(context.Context, string, func(io.Reader) error) error { return nil },
 	}, o, log)
 	return func() error {
 		leftFileOf(o).set(s.Left())

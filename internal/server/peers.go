@@ -41,11 +41,16 @@ import (
 	"github.com/hquorum/hquorum/shim/store"
 )
 
+// This file connects the server to package peerstatus. It builds the status report that the other servers poll, and
+// adds the requests by which they fill gaps in their histories and check each other's keytabs.
+
 // historyPath is the endpoint at which a member asks another one for the changes that its history lacks.
 const historyPath = "/history"
 
-// startCensus starts tracking the other members, and filling the gaps in this server's history from theirs.
-func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *wayBack) (*peerstatus.Collector, error) {
+// startPeerStatus starts tracking the other members, and filling the gaps in this server's history from theirs.
+func (p *process) startPeerStatus(
+	ctx context.Context, group *errgroup.Group, back *wayBack,
+) (*peerstatus.Collector, error) {
 	own, err := shimsource.New(p.server.Server)
 	if err != nil {
 		return nil, err
@@ -53,10 +58,10 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 	o := peerstatus.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
 		Name: p.name(), Report: p.reporter(), Move: p.progress.describe,
-		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), trialPath: &p.logins},
+		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), kerberosCheckPath: &p.logins},
 	}
-	if p.ports.questions != nil {
-		o.Listener, o.Address = p.ports.questions.Relay, p.ports.relay.Address
+	if p.ports.relayMux != nil {
+		o.Listener, o.Address = p.ports.relayMux.Relay, p.ports.relay.Address
 		o.Members = relay.MembersOf(p.ports.relay.Listener)
 	}
 	dir := historyDir(p.Config)
@@ -68,11 +73,11 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 		o.Routes[historyPath] = shareHistory(dir)
 	}
 	c := peerstatus.New(o)
-	p.logins = logins{name: o.Name, sasl: p.credentials.kerberos, own: own, census: c}
-	back.members, back.ask = c.Membership, c.Each
+	p.logins = logins{name: o.Name, sasl: p.credentials.kerberos, own: own, peers: c}
+	back.members, back.askPeers = c.Membership, c.Each
 	group.Go(func() error { c.Run(ctx); return nil })
 	if dir != "" && o.Listener != nil {
-		filler := history.Filler{Dir: dir, Began: began, Ask: askForHistory(c), Log: p.Log}
+		filler := history.Filler{Dir: dir, Began: processStart, Ask: askForHistory(c), Log: p.Log}
 		group.Go(func() error { p.observers.Part("history").Run(ctx, filler.Run); return nil })
 	}
 	return c, nil
@@ -81,7 +86,7 @@ func (p *process) startCensus(ctx context.Context, group *errgroup.Group, back *
 // name returns this server's display name.
 func (p *process) name() string { return cmp.Or(p.server.Backend.Name(), configuredName(p.Config)) }
 
-// configuredName returns the name of a server that is not a member of etcd.
+// configuredName returns the name of a server that has no member name in an embedded etcd cluster.
 func configuredName(o config.Options) string {
 	if name := o.GivenName(); name != "" {
 		return name
@@ -102,7 +107,7 @@ func configuredName(o config.Options) string {
 func (p *process) reporter() func() membership.Member {
 	settings := p.Config.Shared()
 	weaknesses := secretWeaknesses(p.Config)
-	slow := newSample(10*time.Second, func() (m membership.Member) {
+	slow := newCachedValue(10*time.Second, func() (m membership.Member) {
 		m.SecretProblem = weaknesses()
 		if p.HBaseProblem != nil {
 			if err := p.HBaseProblem(); err != nil {
@@ -117,7 +122,7 @@ func (p *process) reporter() func() membership.Member {
 		if p.Config.Embedded() {
 			free, err := backend.Free(p.Config.DataDir) // a disk that fails is reported below
 			m.DiskFree = free
-			if err == nil && free == 0 { // DiskFree cannot say so, because 0 also means unknown
+			if err == nil && free == 0 { // DiskFree cannot express that, because 0 also means unknown
 				m.DiskProblem, m.Condition.Causes = "the disk has no space left", membership.BadDisk|membership.DiskFull
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), askTime)
@@ -126,14 +131,15 @@ func (p *process) reporter() func() membership.Member {
 			m.Database = membership.Database{Size: d.Size, InUse: d.InUse, Quota: d.Quota}
 		}
 		m.CertificateEnds = p.server.Backend.CertificateEnds()
-		if files := p.credentials.tls; files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
+		files := p.credentials.tls
+		if files != nil && (m.CertificateEnds.IsZero() || files.NotAfter().Before(m.CertificateEnds)) {
 			m.CertificateEnds = files.NotAfter()
 		}
 		return m
 	})
 	return func() membership.Member {
 		m, load := slow.get(), p.server.Load()
-		m.Since, m.Version, m.Settings = began, version.Number, settings
+		m.Since, m.Version, m.Settings = processStart, version.Number, settings
 		m.Clients, m.LagMs = load.Connections, milliseconds(load.Lag)
 		m.Move = string(p.Join.Activity())
 		if listen := p.server.About().Listen; len(listen) > 0 {
@@ -162,7 +168,8 @@ func (p *process) reporter() func() membership.Member {
 		}
 		if ready, verdict := p.server.Words().Health(); !ready {
 			explained := storage != nil || c.Has(membership.NoPort) && p.server.Current() == nil
-			c, m.Unready = c|membership.Unready|membership.Unexplained.If(!explained)|membership.Standby.If(standby), verdict
+			c |= membership.Unready | membership.Unexplained.If(!explained) | membership.Standby.If(standby)
+			m.Unready = verdict
 		}
 		m.AdminProblem, m.RestoredProblem = p.admin.problem(), p.continuity.restoredProblem
 		for _, d := range p.server.Backend.Disks() {
@@ -212,8 +219,8 @@ var (
 
 // memberMetrics exports the quorum's identity and member counts.
 type memberMetrics struct {
-	census *peerstatus.Collector
-	name   string
+	peers *peerstatus.Collector
+	name  string
 }
 
 // Describe implements prometheus.Collector.
@@ -221,22 +228,23 @@ func (m memberMetrics) Describe(out chan<- *prometheus.Desc) { prometheus.Descri
 
 // Collect implements prometheus.Collector.
 func (m memberMetrics) Collect(out chan<- prometheus.Metric) {
-	now := m.census.Membership()
-	out <- prometheus.MustNewConstMetric(quorumInfo, prometheus.GaugeValue, 1, now.Quorum, strings.ToValidUTF8(m.name, "?"))
+	now := m.peers.Membership()
+	out <- prometheus.MustNewConstMetric(quorumInfo, prometheus.GaugeValue, 1,
+		now.Quorum, strings.ToValidUTF8(m.name, "?"))
 	out <- prometheus.MustNewConstMetric(membersExpected, prometheus.GaugeValue, float64(len(now.Members)))
 	out <- prometheus.MustNewConstMetric(membersPresent, prometheus.GaugeValue, float64(now.Present()))
 	out <- prometheus.MustNewConstMetric(failuresSurvived, prometheus.GaugeValue, float64(now.Survives))
 }
 
-// trialPath is the endpoint at which a member asks another one to try its keytab.
-const trialPath = "/trial"
+// kerberosCheckPath is the endpoint at which a member asks another one to try its keytab.
+const kerberosCheckPath = "/trial"
 
-// logins implements migrate.Logins, and serves trialPath.
+// logins implements migrate.Logins, and serves kerberosCheckPath.
 type logins struct {
-	name   string
-	sasl   sasl.Options
-	own    sourceapi.TrafficRecorder
-	census *peerstatus.Collector
+	name  string
+	sasl  sasl.Options
+	own   sourceapi.TrafficRecorder
+	peers *peerstatus.Collector
 }
 
 // ServeHTTP implements http.Handler.
@@ -249,49 +257,50 @@ func (l *logins) Trials(ctx context.Context) []migrate.KerberosCheck {
 	if l.sasl.Keytab == "" {
 		return nil
 	}
-	// After a start, the servers need up to two rounds of the census to learn each other's addresses.
-	_ = timeouts.Sleep(ctx, timeouts.Answer) // if ctx has ended, the trials say so
-	others := peerstatus.AskAll[migrate.KerberosCheck](ctx, l.census, trialPath, migrate.KerberosCheckTimeout)
+	// After a start, the servers need up to two rounds of polling to learn each other's addresses.
+	_ = timeouts.Sleep(ctx, timeouts.Answer) // if ctx has ended, the checks report that
+	others := peerstatus.AskAll[migrate.KerberosCheck](ctx, l.peers, kerberosCheckPath, migrate.KerberosCheckTimeout)
 	return append(slices.Collect(maps.Values(others)), migrate.CheckKerberos(ctx, l.name, l.sasl))
 }
 
-// Clients implements migrate.Logins. What it cannot find out now is missing, because the move asks again.
+// Clients implements migrate.Logins. It omits what it cannot find out now, because the move asks again.
 func (l *logins) Clients(ctx context.Context) ([]*hbasemodel.Session, []hbasemodel.RefusedLogin) {
 	sessions, _ := l.own.Sessions(ctx)
-	l.census.AddSessions(ctx, sessions)
+	l.peers.AddSessions(ctx, sessions)
 	traffic, err := l.own.Traffic(ctx)
 	if err != nil {
 		return nil, nil
 	}
-	l.census.AddTraffic(traffic)
+	l.peers.AddTraffic(traffic)
 	return sessions, traffic.Logins
 }
 
-// sample caches a value, and refreshes it in the background when it is stale, so that a hung disk blocks no reader.
-type sample[T any] struct {
-	maxAge time.Duration
-	take   func() T
+// cachedValue caches a value, and refreshes it in the background when it is stale, so that a hung disk blocks no
+// reader.
+type cachedValue[T any] struct {
+	maxAge  time.Duration
+	compute func() T
 
-	mu     sync.Mutex
-	value  T
-	at     time.Time
-	taking bool
+	mu         sync.Mutex // guards the fields below
+	value      T
+	computedAt time.Time
+	refreshing bool
 }
 
-func newSample[T any](maxAge time.Duration, take func() T) *sample[T] {
-	return &sample[T]{maxAge: maxAge, take: take, value: take(), at: time.Now()}
+func newCachedValue[T any](maxAge time.Duration, take func() T) *cachedValue[T] {
+	return &cachedValue[T]{maxAge: maxAge, compute: take, value: take(), computedAt: time.Now()}
 }
 
-func (s *sample[T]) get() T {
+func (s *cachedValue[T]) get() T {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.taking && time.Since(s.at) > s.maxAge {
-		s.taking = true
+	if !s.refreshing && time.Since(s.computedAt) > s.maxAge {
+		s.refreshing = true
 		go func() {
-			value := s.take()
+			value := s.compute()
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.value, s.at, s.taking = value, time.Now(), false
+			s.value, s.computedAt, s.refreshing = value, time.Now(), false
 		}()
 	}
 	return s.value

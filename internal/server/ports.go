@@ -23,14 +23,18 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver"
 )
 
+// This file opens the client, admin and relay ports, and decides whether a server may start while another program has
+// one of them.
+
 // ports holds a server's listeners.
 type ports struct {
-	clients []net.Listener  // in the order of listenAll
-	taken   error           // why clients is nil, if another program has one of these ports
-	admin   net.Listener    // nil without --admin-listen, and if another program has that port
-	relay   *zkserver.Relay // nil if no other server forwards writes
-	// questions separates the census requests on the relay's port. It is set once the backend is open.
-	questions *transport.Port
+	clients    []net.Listener  // in the order of listenAll
+	clientsErr error           // why clients is nil, if another program has one of these ports
+	admin      net.Listener    // nil without --admin-listen, and if another program has that port
+	relay      *zkserver.Relay // nil if no other server forwards writes
+	// relayMux separates peer status requests from forwarded writes on the relay's port. It is set once the backend is
+	// open.
+	relayMux *transport.Port
 	// problem is why the last attempt to open the client ports failed, or nil. Any goroutine may read it.
 	problem atomic.Pointer[error]
 }
@@ -44,10 +48,10 @@ func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, client
 		}
 	}()
 	if clients {
-		p.clients, p.taken = listenAll(o)
+		p.clients, p.clientsErr = listenAll(o)
 	}
-	if p.taken != nil && (!errors.As(p.taken, new(inUseError)) || !waitsForPort(ctx, o)) {
-		return nil, p.taken
+	if p.clientsErr != nil && (!errors.As(p.clientsErr, new(inUseError)) || !waitsForPort(ctx, o)) {
+		return nil, p.clientsErr
 	}
 	if o.AdminListen != "" {
 		p.admin, err = Listen("--admin-listen", o.AdminAddress())
@@ -59,8 +63,8 @@ func openPorts(ctx context.Context, o config.Options, log zerolog.Logger, client
 	return p, err
 }
 
-// hasRunBefore reports whether the data directory shows an earlier start. At a first start somebody is watching, and a
-// port that is in use is a mistake in the options.
+// hasRunBefore reports whether the data directory shows an earlier start. At a first start an operator is watching, and
+// a port that is in use is a mistake in the options.
 func hasRunBefore(o config.Options) bool {
 	if o.Embedded() {
 		return datadir.Dir{Path: o.DataDir}.HasEtcd()
@@ -69,8 +73,8 @@ func hasRunBefore(o config.Options) bool {
 	return err == nil
 }
 
-// waitsForPort reports whether a server starts although its client port is in use. A member with data has a vote, and
-// any server has to report a ZooKeeper that has returned.
+// waitsForPort reports whether a server starts although its client port is in use. A member with data does, because the
+// quorum needs its vote. So does a server whose port a ZooKeeper has taken again, because it has to report that.
 func waitsForPort(ctx context.Context, o config.Options) bool {
 	if o.Embedded() && !hasRunBefore(o) {
 		return false
@@ -99,8 +103,8 @@ func (p *ports) close() {
 	if p.relay != nil {
 		p.relay.Listener.Close()
 	}
-	if p.questions != nil {
-		_ = p.questions.Close() // a peer port is already closed
+	if p.relayMux != nil {
+		_ = p.relayMux.Close() // a peer port is already closed
 	}
 }
 
@@ -127,17 +131,19 @@ func listenAll(o config.Options) (all []net.Listener, err error) {
 	return all, nil
 }
 
-// takeClients starts serving clients on the listeners that listenAll returned.
-func takeClients(group *errgroup.Group, server *zkserver.Server, o config.Options, listeners []net.Listener, log zerolog.Logger) {
+// acceptClients starts serving clients on the listeners that listenAll returned.
+func acceptClients(
+	group *errgroup.Group, server *zkserver.Server, o config.Options, listeners []net.Listener, log zerolog.Logger,
+) {
 	for i, l := range listeners {
-		take, speech := server.Serve, "plaintext"
+		take, protocol := server.Serve, "plaintext"
 		switch {
 		case i >= len(o.Listen):
-			take, speech = server.ServeTLS, "TLS"
+			take, protocol = server.ServeTLS, "TLS"
 		case o.TLS.Both:
-			take, speech = server.ServeBoth, "both"
+			take, protocol = server.ServeBoth, "both"
 		}
-		log.Info().Stringer("address", l.Addr()).Str("speech", speech).Msg("serving ZooKeeper clients")
+		log.Info().Stringer("address", l.Addr()).Str("speech", protocol).Msg("serving ZooKeeper clients")
 		group.Go(func() error { return take(l) })
 	}
 }
@@ -169,14 +175,14 @@ func (p *ports) missing() error {
 	return nil
 }
 
-// inUseError names a flag and its address, on which another program listens.
+// inUseError means that another program listens on an address. Its value is the flag and the address.
 type inUseError string
 
 func (e inUseError) Error() string {
 	return portCause(e) + ": stop what listens there (a ZooKeeper? another hquorum?) or choose another address"
 }
 
-// portCause says why a port is not open. It leaves out the advice that the doctor has, too.
+// portCause returns why a port is not open. It omits the error's advice, because the doctor adds its own.
 func portCause(err error) string {
 	if inUse, is := errors.AsType[inUseError](err); is {
 		return string(inUse) + " is in use"
@@ -184,7 +190,7 @@ func portCause(err error) string {
 	return err.Error()
 }
 
-// Listen listens on the address that flag has set. The error tells the operator what to do.
+// Listen listens on an address that the named flag has set. Its errors include advice for the operator.
 func Listen(flag, address string) (net.Listener, error) {
 	l, err := net.Listen("tcp", address)
 	switch {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestPacePercent(t *testing.T) {
+func TestGCPercentDependsOnTheLiveHeap(t *testing.T) {
 	for _, c := range []struct {
 		live, roots   uint64 // MiB
 		usual, frugal int
@@ -18,7 +18,7 @@ func TestPacePercent(t *testing.T) {
 		{60, 2, 100, 100}, {64, 0, 100, 100}, {128, 0, 100, 100}, {192, 0, 100, 100}, {400, 0, 100, 40},
 		{512, 0, 100, 30}, {1024, 0, 100, 20}, {4096, 100, 100, 20},
 	} {
-		usual, frugal := pacePercent(c.live<<20, c.roots<<20, false), pacePercent(c.live<<20, c.roots<<20, true)
+		usual, frugal := gcPercent(c.live<<20, c.roots<<20, false), gcPercent(c.live<<20, c.roots<<20, true)
 		if usual != c.usual || frugal != c.frugal {
 			t.Errorf("%d MiB alive, %d of roots: %d, and frugally %d; want %d and %d",
 				c.live, c.roots, usual, frugal, c.usual, c.frugal)
@@ -26,23 +26,23 @@ func TestPacePercent(t *testing.T) {
 	}
 }
 
-// TestTuneGC: the pace follows what is alive, and the operator's word counts.
-func TestTuneGC(t *testing.T) {
+// GOGC follows the live heap, unless the operator has set one of the variables.
+func TestTuneGCFollowsTheHeapUnlessTheEnvironmentOverridesIt(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	for _, name := range settings {
+	for _, name := range gcVariables {
 		TuneGC(func(s string) (string, bool) { return "", s == name })
 		if got := gogc(); got != 100 {
 			t.Errorf("with %s set: %d", name, got)
 		}
 	}
-	runtime.GC() // what is alive is counted then
+	runtime.GC() // this measures the live heap
 	TuneGC(func(string) (string, bool) { return "", false })
 	if got := gogc(); got <= 100 {
 		t.Errorf("with little alive: %d", got)
 	}
-	large := make([]byte, frugalGarbage*3/2)
+	large := make([]byte, maxSecondTreeGarbage*3/2)
 	await := func(when string, least, most int) {
-		for range 1000 { // the runtime cleans up beside us
+		for range 1000 { // the cleanup runs concurrently
 			if runtime.GC(); gogc() >= least && gogc() <= most {
 				return
 			}
@@ -50,7 +50,7 @@ func TestTuneGC(t *testing.T) {
 		t.Errorf("the pace %s = %d; want %d to %d", when, gogc(), least, most)
 	}
 	await("with much alive", 100, 100)
-	frugally(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+	withSecondTree(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		await("beside a second tree", 20, 60)
 	})).ServeHTTP(nil, nil)
 	await("after that", 100, 100)
@@ -63,8 +63,8 @@ func gogc() int {
 	return int(sample[0].Value.Uint64())
 }
 
-// TestAddProcessor checks that addProcessor adds one processor only once, and respects GOMAXPROCS.
-func TestAddProcessor(t *testing.T) {
+// TestAddProcessorAddsOnlyOne checks that addProcessor adds one processor only once, and respects GOMAXPROCS.
+func TestAddProcessorAddsOnlyOne(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	runtime.SetDefaultGOMAXPROCS()
 	cpus := runtime.GOMAXPROCS(0)

@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// This file decides which signals end a server or a command, limits how long a shutdown may take, and closes what the
+// start has opened.
+
 // NotifyServing returns a context for a server. It ends on SIGTERM or SIGINT, or when the program's terminal closes.
 // After stop is called, another SIGTERM or SIGINT ends the process at once.
 //
@@ -22,13 +25,13 @@ func NotifyServing(parent context.Context) (ctx context.Context, stop context.Ca
 	if !signal.Ignored(syscall.SIGHUP) && !inTerminal() {
 		signal.Ignore(syscall.SIGHUP)
 	}
-	return signal.NotifyContext(hangUp(parent), syscall.SIGTERM, syscall.SIGINT)
+	return signal.NotifyContext(untilHangUp(parent), syscall.SIGTERM, syscall.SIGINT)
 }
 
 // NotifyWorking returns a context for a command that has to clean up. It ends on SIGTERM or SIGINT, or when the
 // terminal closes, unless the command runs under nohup. A second SIGTERM or SIGINT ends the process at once.
 func NotifyWorking(parent context.Context) (ctx context.Context, stop context.CancelFunc) {
-	ctx, stop = signal.NotifyContext(hangUp(parent), syscall.SIGTERM, syscall.SIGINT)
+	ctx, stop = signal.NotifyContext(untilHangUp(parent), syscall.SIGTERM, syscall.SIGINT)
 	context.AfterFunc(ctx, stop)
 	return ctx, stop
 }
@@ -56,9 +59,8 @@ func NotifySecond() (second <-chan struct{}, stop func()) {
 	}
 }
 
-// hangUp returns a context that ends when the terminal closes, unless the program runs under
-// nohup.
-func hangUp(parent context.Context) context.Context {
+// untilHangUp returns a context that ends when the terminal closes, unless the program runs under nohup.
+func untilHangUp(parent context.Context) context.Context {
 	if signal.Ignored(syscall.SIGHUP) {
 		return parent
 	}
@@ -83,9 +85,9 @@ func inTerminal() bool {
 	return true
 }
 
-// endWithin returns the result of run, which has to end when ctx does. If it takes longer than limit from then on,
-// endWithin leaves it running, and returns an error with ctx's cause. etcd cannot be closed while its disk hangs, or
-// after it has crashed with a lock held. Exiting then is as safe as a crash.
+// endWithin calls run, which should return when ctx ends, and returns its result. If run has not returned within limit
+// after ctx has ended, endWithin leaves it running, and returns an error with ctx's cause. This is needed because etcd
+// cannot be closed while its disk hangs, or after it has crashed with a lock held. Exiting then is as safe as a crash.
 func endWithin(ctx context.Context, limit time.Duration, run func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- run() }()

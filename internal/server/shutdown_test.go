@@ -13,8 +13,8 @@ import (
 	"github.com/hquorum/hquorum/internal/backend"
 )
 
-// TestSecond checks that the second signal closes the channel, and the first does not.
-func TestSecond(t *testing.T) {
+// TestSecondSignalClosesTheChannel checks that the second signal closes the channel, and the first does not.
+func TestSecondSignalClosesTheChannel(t *testing.T) {
 	received := make(chan os.Signal, 1)
 	signal.Notify(received, syscall.SIGTERM)
 	defer signal.Stop(received)

@@ -24,9 +24,11 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/admin"
 )
 
-// starting stands in for a server that does not serve yet. A start can take long if it needs other members, or
-// converts data. Meanwhile a doorman takes the client connections. As the admin port's handler, starting reports what
-// the server is waiting for.
+// This file answers on the client ports and the admin port while the server starts. A start can take long if it needs
+// other members, or converts data.
+
+// starting stands in for a server that does not serve yet. It runs a startupListener on the client ports. As the admin
+// port's handler, it reports what the server is waiting for.
 type starting struct {
 	reason      atomic.Pointer[waitReason]
 	commands    http.Handler // answers below /commands
@@ -34,9 +36,9 @@ type starting struct {
 	end         func()       // releases the listeners to the server
 }
 
-// newStarting takes the connections on the listeners until end is called.
+// newStarting accepts the connections on the listeners until end is called.
 func newStarting(o config.Options, own *credentials, listeners []net.Listener) *starting {
-	s, d, whitelist := &starting{}, doorman{o: o}, o.Whitelist
+	s, d, whitelist := &starting{}, startupListener{o: o}, o.Whitelist
 	if o.ReadOnlyMode { // as on a server that has started
 		whitelist = append(slices.Clip(whitelist), "isro")
 	}
@@ -53,7 +55,7 @@ func newStarting(o config.Options, own *credentials, listeners []net.Listener) *
 	default:
 		s.setReason("looking for etcd at " + strings.Join(o.External.Endpoints, ","))
 	}
-	s.end = sync.OnceFunc(d.attend(listeners))
+	s.end = sync.OnceFunc(d.accept(listeners))
 	return s
 }
 
@@ -100,7 +102,7 @@ func (s *starting) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text+"\n") // the caller may have gone
 }
 
-// startProblems returns the doctor's problem for the reason why a server does not serve yet.
+// startProblems returns the doctor's finding for the reason why a server does not serve yet.
 func startProblems(reason waitReason) []doctor.Anomaly {
 	if !reason.noMajority {
 		own := membership.Member{Name: "This server", Up: true, Unready: "starting: " + reason.text}
@@ -113,7 +115,7 @@ func startProblems(reason waitReason) []doctor.Anomaly {
 	return []doctor.Anomaly{lost}
 }
 
-// portProblems returns the doctor's problem if a client port is in use.
+// portProblems returns the doctor's finding if a client port is in use.
 func portProblems(taken error) []doctor.Anomaly {
 	own := membership.Member{Name: "this member", Up: true}
 	if taken != nil {
@@ -123,22 +125,23 @@ func portProblems(taken error) []doctor.Anomaly {
 }
 
 const (
-	// wordTimeout is how long a client of a starting server has to send its word and read the answer.
+	// wordTimeout is how long a client of a starting server has to send its four-letter word and read the answer.
 	wordTimeout = 5 * time.Second
 	// maxWaitingClients limits the connections of a starting server. Further ones are closed at once.
 	maxWaitingClients = 256
 )
 
-// doorman takes the client connections of a server that is starting. Like a ZooKeeper without a majority, it answers
-// four-letter words, and closes a connection that asks for a session, so that the client tries another server.
-type doorman struct {
+// startupListener accepts the client connections of a server that is starting. Like a ZooKeeper without a majority, it
+// answers four-letter words, and closes a connection that asks for a session, so that the client tries another server.
+type startupListener struct {
 	o     config.Options
 	tls   *tls.Config // nil if TLS is off
 	words *admin.Words
 }
 
-// attend takes the connections on the listeners that listenAll returned, until stop is called.
-func (d doorman) attend(listeners []net.Listener) (stop func()) {
+// accept accepts connections on the listeners that listenAll returned, until stop is called. stop leaves the listeners
+// open.
+func (d startupListener) accept(listeners []net.Listener) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var accepting sync.WaitGroup
 	var clients errgroup.Group
@@ -173,7 +176,7 @@ func (d doorman) attend(listeners []net.Listener) (stop func()) {
 }
 
 // answer answers a four-letter word, and closes c. plain means that c has arrived at a port of --listen.
-func (d doorman) answer(ctx context.Context, c net.Conn, plain bool) {
+func (d startupListener) answer(ctx context.Context, c net.Conn, plain bool) {
 	ctx, cancel := context.WithTimeout(ctx, wordTimeout)
 	defer cancel()
 	defer c.Close()
@@ -187,7 +190,7 @@ func (d doorman) answer(ctx context.Context, c net.Conn, plain bool) {
 	var client net.Conn = bufferedConn{c, in}
 	if !plain || d.o.TLS.Both && first[0] == tlsHandshake {
 		client = tls.Server(client, d.tls)
-		defer client.Close() // tells the client that the answer is complete
+		defer client.Close() // signals to the client that the answer is complete
 	}
 	var word [4]byte
 	if _, err := io.ReadFull(client, word[:]); err != nil {

@@ -64,14 +64,14 @@ func TestClientsBeforeTheServer(t *testing.T) {
 	}()
 	c := dial()
 	defer c.Close()
-	if said, err := io.ReadAll(c); string(said) != "hello" {
-		t.Errorf("served %q afterwards: %v", said, err)
+	if got, err := io.ReadAll(c); string(got) != "hello" {
+		t.Errorf("served %q afterwards: %v", got, err)
 	}
 }
 
-// TestStarting checks that the admin port reports health during the start, and switches handlers afterwards, even on
-// open connections.
-func TestStarting(t *testing.T) {
+// TestStartingServerIsAliveButNotReady checks that the admin port reports health during the start, and switches
+// handlers afterwards, even on open connections.
+func TestStartingServerIsAliveButNotReady(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -85,17 +85,18 @@ func TestStarting(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer early.Close()
-	if code, said := get(t, l, "/healthz"); code != http.StatusOK || !strings.HasPrefix(said, "starting: ") {
-		t.Errorf("alive: %d %q", code, said)
+	if code, got := get(t, l, "/healthz"); code != http.StatusOK || !strings.HasPrefix(got, "starting: ") {
+		t.Errorf("alive: %d %q", code, got)
 	}
 	s.setReason("it has a reason")
-	if code, said := get(t, l, "/readyz"); code != http.StatusServiceUnavailable || said != "starting: it has a reason\n" {
-		t.Errorf("ready: %d %q", code, said)
+	if code, got := get(t, l, "/readyz"); code != http.StatusServiceUnavailable ||
+		got != "starting: it has a reason\n" {
+		t.Errorf("ready: %d %q", code, got)
 	}
 	for _, command := range []string{"srvr", "monitor", "ruok"} {
 		const want = `"error" : "This ZooKeeper instance is not currently serving requests"`
-		if code, said := get(t, l, "/commands/"+command); code != http.StatusOK || !strings.Contains(said, want) {
-			t.Errorf("/commands/%s = %d %q; want 200 and %s", command, code, said, want)
+		if code, got := get(t, l, "/commands/"+command); code != http.StatusOK || !strings.Contains(got, want) {
+			t.Errorf("/commands/%s = %d %q; want 200 and %s", command, code, got, want)
 		}
 	}
 	port.pause()
@@ -103,16 +104,16 @@ func TestStarting(t *testing.T) {
 		t.Fatal(err)
 	}
 	port.resume(http.NotFoundHandler())
-	if said, err := io.ReadAll(early); !strings.Contains(string(said), " 404 ") {
-		t.Errorf("who was connected before is told %q, %v", said, err)
+	if got, err := io.ReadAll(early); !strings.Contains(string(got), " 404 ") {
+		t.Errorf("who was connected before is told %q, %v", got, err)
 	}
-	if code, said := get(t, l, "/readyz"); code != http.StatusNotFound {
-		t.Errorf("afterwards: %d %q", code, said)
+	if code, got := get(t, l, "/readyz"); code != http.StatusNotFound {
+		t.Errorf("afterwards: %d %q", code, got)
 	}
 }
 
 // get requests path from the HTTP server on l.
-func get(t *testing.T, l net.Listener, path string) (code int, said string) {
+func get(t *testing.T, l net.Listener, path string) (code int, got string) {
 	t.Helper()
 	answer, err := http.Get("http://" + l.Addr().String() + path)
 	if err != nil {
@@ -141,7 +142,7 @@ func TestStartingNamesALostMajority(t *testing.T) {
 }
 
 // A starting server answers words with TLS and without it, as its ports will once it serves.
-func TestDoormanKeepsToThePortsTransport(t *testing.T) {
+func TestStartupListenerKeepsToThePortsTransport(t *testing.T) {
 	const away = "This ZooKeeper instance is not currently serving requests\n"
 	authority := certstest.NewAuthority(t, "ca")
 	own := authority.Issue(t, certstest.Spec{Name: "server", Hosts: []string{"server"}}).TLS()
@@ -161,12 +162,12 @@ func TestDoormanKeepsToThePortsTransport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := doorman{tls: &tls.Config{Certificates: []tls.Certificate{own}}}
+		d := startupListener{tls: &tls.Config{Certificates: []tls.Certificate{own}}}
 		d.words, _ = admin.Waiting("test", nil)
 		if d.o.TLS.Both = c.both; c.plainPort {
 			d.o.Listen = []string{l.Addr().String()}
 		}
-		stop := d.attend([]net.Listener{l})
+		stop := d.accept([]net.Listener{l})
 		client, err := net.Dial("tcp", l.Addr().String())
 		if err != nil {
 			t.Fatal(err)

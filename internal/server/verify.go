@@ -55,7 +55,7 @@ func Verify(ctx context.Context, o config.Options) (Verdict, error) {
 func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 	entries, err := os.ReadDir(o.DataDir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && !slices.ContainsFunc(entries, isOurs) {
-		return judge(o, zkserver.Checked{}, zkserver.ErrNoData)
+		return verdictOf(o, zkserver.Checked{}, zkserver.ErrNoData)
 	}
 	if err == nil {
 		err = backend.CheckData(o.DataDir)
@@ -74,7 +74,7 @@ func verifyFiles(ctx context.Context, o config.Options) (Verdict, error) {
 		err = fmt.Errorf("%w. If there are other members, move this one's data directory aside, and start it "+
 			"again. Otherwise restore a snapshot to another directory (hquorum snapshot restore)", err)
 	}
-	return judge(o, tree, err)
+	return verdictOf(o, tree, err)
 }
 
 // isOurs reports whether e is a directory entry that a server creates.
@@ -89,7 +89,7 @@ func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
 	}
 	defer func() { err = errors.Join(err, b.Close()) }()
 	if err := b.Verify(ctx); err != nil {
-		return judge(o, zkserver.Checked{}, err)
+		return verdictOf(o, zkserver.Checked{}, err)
 	}
 	st, err := etcd.New(b.Conn, etcd.Options{Prefix: o.External.Prefix})
 	if err != nil {
@@ -97,11 +97,11 @@ func verifyEtcd(ctx context.Context, o config.Options) (_ Verdict, err error) {
 	}
 	defer st.Close()
 	tree, err := zkserver.CheckStore(ctx, st)
-	return judge(o, tree, err, b.Warnings()...)
+	return verdictOf(o, tree, err, b.Warnings()...)
 }
 
-// judge converts the results of a check to a Verdict. It ignores warnings that are not about damage.
-func judge(o config.Options, tree zkserver.Checked, err error, warnings ...error) (Verdict, error) {
+// verdictOf converts the results of a check to a Verdict. It ignores warnings that are not about damage.
+func verdictOf(o config.Options, tree zkserver.Checked, err error, warnings ...error) (Verdict, error) {
 	v := Verdict{Location: o.Location(), Problems: []string{}}
 	switch {
 	case err == nil:
@@ -123,7 +123,7 @@ func judge(o config.Options, tree zkserver.Checked, err error, warnings ...error
 	return v.withSteps(o, errors.Join(append(warnings, err)...)), nil
 }
 
-// withSteps adds the way back from the history, if that helps against err.
+// withSteps adds the instructions for recovering from the history, if that would fix err.
 func (v Verdict) withSteps(o config.Options, err error) Verdict {
 	if steps := stepsFromHistory(o, err); steps != "" {
 		v.Problems = append(v.Problems, steps)
@@ -135,10 +135,10 @@ func (v Verdict) withSteps(o config.Options, err error) Verdict {
 func verifyHandler(s *instance.Instance, o config.Options) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		tree, err := s.Check(r.Context())
-		v, err := judge(o, tree, err, s.Backend.Warnings()...)
+		v, err := verdictOf(o, tree, err, s.Backend.Warnings()...)
 		if err != nil {
 			w.WriteHeader(http.StatusConflict)
-			_ = json.NewEncoder(w).Encode(orderLine[string]{Error: err.Error()}) // the caller may be gone
+			_ = json.NewEncoder(w).Encode(orderResponse[string]{Error: err.Error()}) // the caller may be gone
 			return
 		}
 		v.Running = true

@@ -46,8 +46,8 @@ func Listen(clients []net.Addr) (net.Listener, error) {
 		}
 	}
 	l, err := listen(name)
-	if errors.Is(err, syscall.EADDRINUSE) { // by somebody who does not have the client ports
-		return listen(name + suffix) // All ignores a part that is no address
+	if errors.Is(err, syscall.EADDRINUSE) { // taken by a process that does not have the client ports
+		return listen(name + suffix) // All ignores a part that is not an address
 	}
 	return l, err
 }
@@ -57,7 +57,7 @@ func ListenWaiting(port string) (net.Listener, error) {
 	return listen(waitingPrefix + "0.0.0.0:" + port + "," + rand.Text()[:10])
 }
 
-// allowedKey is the key of a request's context that holds About.Allowed.
+// allowedKey is the context key under which a request has the value for About.Allowed.
 type allowedKey struct{}
 
 // NewHTTPServer returns the server for a listener from Listen. It passes permitted requests on to next.

@@ -18,7 +18,8 @@ import (
 // URL is the base of all requests that go through a Server's Transport.
 const URL = "http://localhost"
 
-// The packages run the service as ServiceUser. The image has no such user, but both give ServiceDir to the server.
+// The distribution packages run the service as ServiceUser. The container image has no such user, but in both the
+// server owns ServiceDir.
 const ServiceUser, ServiceDir = "hquorum", "/var/lib/hquorum"
 
 // ErrStranger means that a socket or a port belongs to a user whom commands do not trust.

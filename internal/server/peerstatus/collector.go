@@ -29,12 +29,15 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
 )
 
+// This file finds the other servers through their announcements, polls their status once a second, and combines the
+// results into a membership.Membership. It also makes this server step aside while it is much slower than the others.
+
 const (
-	// forgetTimeout is how long a missing server on an external etcd is still listed. There is no member list that
-	// says whether it is still expected.
+	// forgetTimeout is how long a missing server on an external etcd is still listed. No member list shows whether it
+	// is still expected.
 	forgetTimeout = time.Hour
-	// topic is the topic of the notes through which the servers find each other.
-	topic = "census"
+	// noteTopic is the topic of the notes through which the servers find each other.
+	noteTopic = "census"
 )
 
 // Options configures a Collector.
@@ -48,7 +51,7 @@ type Options struct {
 	// server has no such port.
 	Name, Address string
 	Listener      net.Listener
-	// Members is as in relay.Trust.
+	// Members is used as relay.Trust.Members.
 	Members *relay.Members
 	// Report returns this server's state. It need not fill in Name, Role, and the fields of SetCondition.
 	Report func() membership.Member
@@ -64,28 +67,35 @@ type Options struct {
 
 // Collector is one server's view of all servers of the quorum.
 type Collector struct {
-	o        Options
-	began    time.Time
-	poller   *member.Poller
-	client   *http.Client
-	story    story
-	standing standing
-	race     memberstatus.Race // only count uses it
+	// These fields do not change after New.
+	o         Options
+	startedAt time.Time
+	poller    *member.Poller
+	client    *http.Client
 
+	// Each of these fields has its own mutex.
+	eventLog eventLog
+	tree     treeState
 	sessions cache[[]*hbasemodel.Session]
 	watches  cache[*hbasemodel.Watches]
 
-	mu      sync.Mutex
-	others  map[string]*other  // by name
-	names   map[string]string  // by server ID
-	asked   []member.PeerState // the others, as of the last round
-	posted  bool
-	doubted map[string]time.Time // since when each member is present, and does not count
-	// traffic holds the other servers' last answers, by name.
+	// Only the goroutine that calls poll uses these fields.
+	race   memberstatus.Race
+	posted bool // this server's announcement is believed to be in the store
+
+	// mu guards the fields below, and the values in peers.
+	mu sync.Mutex
+	// peers holds the other servers by name, and never this one. Only poll changes it, names and polled.
+	peers  map[string]*peer
+	names  map[string]string  // by server ID; includes this server
+	polled []member.PeerState // the other servers, as of the last round
+	// uncountedSince holds, by name, since when a member responds but does not count as up. Membership updates it.
+	uncountedSince map[string]time.Time
+	// traffic holds the other servers' last responses, by name.
 	traffic map[string]hbasemodel.Traffic
 }
 
-// report is a server's answer to the poll.
+// report is a server's response to the poll.
 type report struct {
 	membership.Member
 	Causes    membership.Causes    `json:"causes"`
@@ -94,30 +104,32 @@ type report struct {
 	Unreached []string             `json:"unreached,omitempty"`
 }
 
-// judged returns r as evidence.
-func (r *report) judged(age time.Duration, missed bool) *memberstatus.Report {
+// evidence converts r to the input of memberstatus.Evaluate. missed means that the server did not respond to the last
+// poll.
+func (r *report) evidence(age time.Duration, missed bool) *memberstatus.Report {
 	return &memberstatus.Report{Causes: r.Causes, Release: r.Version, Age: age, Missed: missed}
 }
 
-// ahead returns how far the clock is at least ahead, given that it was read between two local times.
+// ahead returns by at least how much the server's clock is ahead of the local one, given that it was read between the
+// local times from and until. The result is negative if the clock is behind.
 func (r *report) ahead(from, until time.Time) time.Duration {
 	return max(r.Clock.Sub(until), min(r.Clock.Sub(from), 0))
 }
 
-// other is the known state of another server.
-type other struct {
-	card
-	id     string
-	missed time.Time // since when it is missing; zero while present
-	last   report    // its last report
-	heard  time.Time // when that came
-	silent time.Time // the last poll that it did not answer, or when it became known
+// peer is the known state of another server.
+type peer struct {
+	announcement
+	id            string
+	missingSince  time.Time // since when it is missing; zero while present
+	lastReport    report    // its last report
+	lastReportAt  time.Time // when that report arrived
+	lastFailureAt time.Time // the last poll that it missed, or when it became known
 }
 
 // New returns a Collector. It knows only this server until Run is called.
 func New(o Options) *Collector {
-	c := &Collector{o: o, others: map[string]*other{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
-	c.began, c.poller, c.client = time.Now(), o.Backend.Poller, newClient(dialTLS(o.trust()))
+	c := &Collector{o: o, peers: map[string]*peer{}, names: map[string]string{o.Server.Notes().ID(): o.Name}}
+	c.startedAt, c.poller, c.client = time.Now(), o.Backend.Poller, newClient(dialTLS(o.trust()))
 	return c
 }
 
@@ -129,77 +141,78 @@ func (c *Collector) Run(ctx context.Context) {
 	if c.o.Listener != nil {
 		running.Go(func() { c.serve(ctx) })
 	}
-	running.Go(func() { c.record(ctx) })
-	running.Go(func() { member.EverySecond(ctx, c.count) })
+	running.Go(func() { c.recordEvents(ctx) })
+	running.Go(func() { member.EverySecond(ctx, c.poll) })
 	<-ctx.Done()
-	c.farewell(ctx)
+	c.recordStop(ctx)
 }
 
-// count asks the other servers for their reports.
-func (c *Collector) count(ctx context.Context) {
+// poll asks the other servers for their reports.
+func (c *Collector) poll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
 	defer cancel()
 	var asking sync.WaitGroup
 	defer asking.Wait()
-	// A server that starts deletes the notes of those that have no lease at that moment.
-	c.posted = c.posted && (c.o.Server.Notes().Posted(topic) || c.o.Server.Health() != nil)
+	// A starting server deletes the notes of servers that have no lease at that moment, so check for our own.
+	c.posted = c.posted && (c.o.Server.Notes().Posted(noteTopic) || c.o.Server.Health() != nil)
 	if !c.posted && c.o.Backend.Kind != backend.KindEmbedded {
-		note, _ := json.Marshal(card{c.o.Name, c.o.Address, c.began}) // cannot fail
-		c.posted = c.o.Server.Notes().Post(ctx, topic, note) == nil
+		note, _ := json.Marshal(announcement{c.o.Name, c.o.Address, c.startedAt}) // cannot fail
+		c.posted = c.o.Server.Notes().Post(ctx, noteTopic, note) == nil
 	}
-	live, began := c.readCards(c.o.Server.Notes().Peers(topic)), time.Now()
+	live, began := c.readAnnouncements(c.o.Server.Notes().Peers(noteTopic)), time.Now()
 	if _, full := errors.AsType[fault.NoSpace](c.o.Backend.Trouble()); full && c.o.Address != "" {
-		c.presumeCards(c.members())
+		c.presumeAnnouncements(c.members())
 	}
-	asking.Go(func() { c.countTraffic(ctx) })
+	asking.Go(func() { c.pollTraffic(ctx) })
 	if c.o.Backend.Kind == backend.KindMember {
 		asking.Go(func() { c.compareTrees(ctx) })
-		asking.Go(func() { _, _, _ = c.readStory(ctx) }) // for its losses; the next round tries again
+		asking.Go(func() { _, _, _ = c.readEventLog(ctx) }) // for its losses; the next round tries again
 	}
 	reports := askAll[report](ctx, c, reportPath)
 	ended := time.Now()
 	c.compareDelays(reports)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.asked = nil
-	for name, o := range c.others {
+	c.polled = nil
+	for name, o := range c.peers {
 		r, answered := reports[name]
 		if answered {
 			r.ClockAheadMs = r.ahead(began, ended).Milliseconds()
-			o.last, o.heard = r, ended
+			o.lastReport, o.lastReportAt = r, ended
 		} else {
-			o.silent = ended
+			o.lastFailureAt = ended
 		}
 		switch {
 		case answered, o.Address == "" && live[o.id]:
-			o.missed = time.Time{}
-		case o.missed.IsZero():
-			o.missed = began
-		case began.Sub(o.missed) > forgetTimeout && !live[o.id]:
-			delete(c.others, name)
+			o.missingSince = time.Time{}
+		case o.missingSince.IsZero():
+			o.missingSince = began
+		case began.Sub(o.missingSince) > forgetTimeout && !live[o.id]:
+			delete(c.peers, name)
 			delete(c.names, o.id)
 			continue
 		}
-		m := member.PeerState{Member: bootstrap.Member{Name: name}, Since: o.missed}
-		if !o.missed.IsZero() {
+		m := member.PeerState{Member: bootstrap.Member{Name: name}, Since: o.missingSince}
+		if !o.missingSince.IsZero() {
 			m.Problem = "does not answer at " + o.Address
 		}
-		c.asked = append(c.asked, m)
+		c.polled = append(c.polled, m)
 	}
 }
 
-// members returns the members as of the last round. Unless an embedded etcd lists them, they lack this server.
+// members returns the members as of the last round. The list includes this server only if it comes from an embedded
+// etcd.
 func (c *Collector) members() []member.PeerState {
 	if c.poller.Quorum != nil {
 		return c.poller.Members()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.asked)
+	return slices.Clone(c.polled)
 }
 
-// own returns this server's report.
-func (c *Collector) own() membership.Member {
+// ownReport returns this server's report.
+func (c *Collector) ownReport() membership.Member {
 	m := c.o.Report()
 	m.Name, m.Role = c.o.Name, membership.MemberFollower
 	if host, port, _ := net.SplitHostPort(m.ClientAddress); net.ParseIP(host).IsUnspecified() {
@@ -211,7 +224,7 @@ func (c *Collector) own() membership.Member {
 		m.Role = membership.MemberLeader
 	}
 	causes := m.Condition.Causes
-	if m.Condition.State == membership.Serving && c.comparesTrees() && !c.leads() && !c.standing.proven(time.Now()) {
+	if m.Condition.State == membership.Serving && c.comparesTrees() && !c.leads() && !c.tree.isConfirmed(time.Now()) {
 		causes, m.Problem = causes|membership.Unproven, "has not shown that it has the leader's tree"
 	}
 	m.SetCondition(memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: causes}}))
@@ -236,7 +249,7 @@ func (c *Collector) MemberName(id string) string {
 
 // Membership implements monitor.PeerStatus.
 func (c *Collector) Membership() *membership.Membership {
-	m, own := &membership.Membership{}, c.own()
+	m, own := &membership.Membership{}, c.ownReport()
 	if c.poller.External != nil {
 		*m = c.poller.External()
 	}
@@ -246,19 +259,19 @@ func (c *Collector) Membership() *membership.Membership {
 	}
 	all, now := c.members(), time.Now()
 	for _, polled := range all {
-		member := c.view(polled, own, now)
+		member := c.describeMember(polled, own, now)
 		member.Unlisted = polled.Unlisted(all)
 		m.Members = append(m.Members, member)
 	}
-	tally(m, viewpoint{
+	countMembers(m, viewpoint{
 		embedded: c.o.Backend.Embedded, standby: c.o.Server.Source() != nil,
 		healthy: c.o.Server.Health() == nil, suspended: c.o.Server.Suspended() != nil,
 	})
-	c.explainDoubts(m.Members, now)
-	m.Losses = c.withRestores(losses(c.story.last(), append(all, c.poller.Retired()...), now))
+	c.explainUncounted(m.Members, now)
+	m.Losses = c.withRestores(losses(c.eventLog.last(), append(all, c.poller.Retired()...), now))
 	slices.SortFunc(m.Members, func(a, b membership.Member) int { return strings.Compare(a.Name, b.Name) })
 	if c.poller.Quorum != nil {
-		c.nameCuts(m, now)
+		c.markPartitions(m, now)
 	}
 	if c.o.Move != nil {
 		m.Move = c.o.Move(m)
@@ -266,34 +279,36 @@ func (c *Collector) Membership() *membership.Membership {
 	return m
 }
 
-// explainDoubts sets why, and since when, a member that answers does not count.
-func (c *Collector) explainDoubts(counted []membership.Member, now time.Time) {
+// explainUncounted sets Problem and Since for each member that responds but does not count as up.
+func (c *Collector) explainUncounted(counted []membership.Member, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	doubted := map[string]time.Time{}
 	for i := range counted {
 		if m := &counted[i]; m.Condition.State != membership.Down && !m.Up {
-			m.Problem, m.Since = cmp.Or(m.Problem, "has no client port"), cmp.Or(c.doubted[m.Name], now)
+			m.Problem, m.Since = cmp.Or(m.Problem, "has no client port"), cmp.Or(c.uncountedSince[m.Name], now)
 			doubted[m.Name] = m.Since
 		}
 	}
-	c.doubted = doubted
+	c.uncountedSince = doubted
 }
 
-// view judges a member, and converts it to the form in which the API shows it. own is this server's report.
-func (c *Collector) view(polled member.PeerState, own membership.Member, now time.Time) membership.Member {
+// describeMember evaluates a member, and converts it to the form in which the API shows it. own is this server's
+// report.
+func (c *Collector) describeMember(polled member.PeerState, own membership.Member, now time.Time) membership.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var last membership.Member
 	var r *memberstatus.Report
-	switch o := c.others[polled.Label()]; {
+	switch o := c.peers[polled.Label()]; {
 	case polled.Self:
 		last, r = own, &memberstatus.Report{Causes: own.Condition.Causes}
 	case o == nil:
-	case o.Address == "" && o.missed.IsZero(): // it cannot be asked, and it renews its lease
+	case o.Address == "" && o.missingSince.IsZero(): // it cannot be polled, but it renews its lease
 		r = &memberstatus.Report{Missed: true}
 	default:
-		last, r = o.last.Member, o.last.judged(now.Sub(o.heard), !o.heard.After(o.silent))
+		last = o.lastReport.Member
+		r = o.lastReport.evidence(now.Sub(o.lastReportAt), !o.lastReportAt.After(o.lastFailureAt))
 	}
 	m, condition := last, polled.Judge(r)
 	if condition.State == membership.Down || condition.Has(membership.MissedRound) {
@@ -310,11 +325,12 @@ func (c *Collector) view(polled member.PeerState, own membership.Member, now tim
 	case condition.Has(membership.Stale):
 		m.Problem = "does not report that it serves clients"
 	case condition.Has(membership.TooOld):
-		m.Problem = fmt.Sprintf("runs %s, which cannot run beside %s (upgrade all members to %s first, or stop all members)",
+		m.Problem = fmt.Sprintf(
+			"runs %s, which cannot run beside %s (upgrade all members to %s first, or stop all members)",
 			last.Version, version.Number, version.Oldest)
 	}
 	switch {
-	case c.poller.Quorum == nil: // the server that writes for all says so itself
+	case c.poller.Quorum == nil: // the server that writes for all reports that role itself
 	case polled.Leader:
 		m.Role = membership.MemberLeader
 	case polled.Learner:
@@ -325,48 +341,49 @@ func (c *Collector) view(polled member.PeerState, own membership.Member, now tim
 	return m
 }
 
-// card is the note that a server posts about itself.
-type card struct {
+// announcement is the note that a server posts about itself.
+type announcement struct {
 	Name, Address string
 	// Began is when the server started.
 	Began time.Time
 }
 
-// readCards reads the notes of the live servers, and returns their IDs. A server that has restarted has two notes for
-// a few seconds, and the new one wins. If their order is not known, the one that remains wins in the end.
-func (c *Collector) readCards(notes map[string][]byte) (live map[string]bool) {
+// readAnnouncements reads the announcements of the live servers, and returns their IDs. A server that has restarted has
+// two announcements for a few seconds, and the newer one wins. If their order is not known, the one that remains wins
+// in the end.
+func (c *Collector) readAnnouncements(notes map[string][]byte) (live map[string]bool) {
 	live = map[string]bool{}
-	var all []*other
+	var all []*peer
 	for id, note := range notes {
 		live[id] = true
-		o := &other{id: id, silent: time.Now()}
-		err := json.Unmarshal(note, &o.card)
+		o := &peer{id: id, lastFailureAt: time.Now()}
+		err := json.Unmarshal(note, &o.announcement)
 		if err == nil {
 			all = append(all, o)
 		}
 	}
-	slices.SortFunc(all, func(a, b *other) int { return a.Began.Compare(b.Began) })
+	slices.SortFunc(all, func(a, b *peer) int { return a.Began.Compare(b.Began) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, o := range all {
-		known := c.others[o.Name]
+		known := c.peers[o.Name]
 		if o.Name != c.o.Name && (known == nil || c.names[o.id] == "" || !live[known.id]) {
-			c.others[o.Name] = o
+			c.peers[o.Name] = o
 		}
 		c.names[o.id] = o.Name
 	}
 	return live
 }
 
-// presumeCards stands in for the cards of members that have started while etcd is full, and so cannot post one. Unless
-// --relay-listen says otherwise, a member takes questions at its peer port.
-func (c *Collector) presumeCards(members []member.PeerState) {
+// presumeAnnouncements makes up the announcements of members that have started while etcd is full, and so cannot post
+// one. It assumes that they accept requests at their peer ports, as they do unless --relay-listen is set.
+func (c *Collector) presumeAnnouncements(members []member.PeerState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {
-		if m.Greeting != nil && !m.Self && c.others[m.Name] == nil {
-			presumed := card{Name: m.Name, Address: m.Greeting.Own()}
-			c.others[m.Name] = &other{card: presumed, silent: time.Now()}
+		if m.Greeting != nil && !m.Self && c.peers[m.Name] == nil {
+			presumed := announcement{Name: m.Name, Address: m.Greeting.Own()}
+			c.peers[m.Name] = &peer{announcement: presumed, lastFailureAt: time.Now()}
 		}
 	}
 }
@@ -380,7 +397,7 @@ func (c *Collector) delays() (d memberstatus.Delays) {
 	return d
 }
 
-// compareDelays leaves the clients and the leadership to the other servers while this one is clearly slower.
+// compareDelays makes this server give up its clients and the leadership while it is clearly slower than the others.
 func (c *Collector) compareDelays(reports map[string]report) {
 	var serving []memberstatus.Delays
 	size := 1
@@ -390,8 +407,8 @@ func (c *Collector) compareDelays(reports map[string]report) {
 		}
 		size++
 		r := reports[m.Name]
-		said := memberstatus.Evaluate(memberstatus.Evidence{Report: r.judged(0, false)})
-		if r.Delays != nil && said.State == membership.Serving && !said.Has(membership.NoPort) {
+		condition := memberstatus.Evaluate(memberstatus.Evidence{Report: r.evidence(0, false)})
+		if r.Delays != nil && condition.State == membership.Serving && !condition.Has(membership.NoPort) {
 			serving = append(serving, *r.Delays)
 		}
 	}
@@ -402,31 +419,32 @@ func (c *Collector) compareDelays(reports map[string]report) {
 	}
 }
 
-// unreached returns the servers that this one has been missing for a while.
+// unreached returns the servers that have been missing for longer than timeouts.Evidence.
 func (c *Collector) unreached(now time.Time) (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(c.others)) {
-		if missed := c.others[name].missed; !missed.IsZero() && now.Sub(missed) > timeouts.Evidence {
+	for _, name := range slices.Sorted(maps.Keys(c.peers)) {
+		if missed := c.peers[name].missingSince; !missed.IsZero() && now.Sub(missed) > timeouts.Evidence {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// nameCuts marks each member that cannot reach another one, although both are up. Two such members cannot
+// markPartitions marks each member that cannot reach another one, although both are up. Two such members cannot
 // be part of one majority, so the quorum survives one failure less.
-func (c *Collector) nameCuts(m *membership.Membership, now time.Time) {
+func (c *Collector) markPartitions(m *membership.Membership, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	steady := func(member membership.Member) bool {
-		o := c.others[member.Name]
-		return member.Up && o != nil && !member.Condition.Has(membership.MissedRound) && now.Sub(o.silent) > timeouts.Evidence
+		o := c.peers[member.Name]
+		return member.Up && o != nil && !member.Condition.Has(membership.MissedRound) &&
+			now.Sub(o.lastFailureAt) > timeouts.Evidence
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {
 		for _, to := range m.Members {
-			if steady(from) && steady(to) && slices.Contains(c.others[from.Name].last.Unreached, to.Name) {
+			if steady(from) && steady(to) && slices.Contains(c.peers[from.Name].lastReport.Unreached, to.Name) {
 				m.Members[i].CutFrom = to.Name
 				m.Survives = reduced
 			}

@@ -14,9 +14,9 @@ type viewpoint struct {
 	suspended bool // it has disconnected them
 }
 
-// tally decides which members count, and how many more may fail. All screens show its answer. Until then, Up only
-// means that a member answers, and Survives is the figure of an external etcd alone.
-func tally(m *membership.Membership, from viewpoint) {
+// countMembers decides which members count as up, and how many more may fail. Every command and page shows its result.
+// Before the call, Up only means that a member responds, and Survives applies only to an external etcd.
+func countMembers(m *membership.Membership, from viewpoint) {
 	counts := func(o membership.Member) bool { // with an etcd of its own, it votes even without a client port
 		return o.Condition.State == membership.Serving && (from.embedded || !o.Condition.Has(membership.NoPort))
 	}
@@ -36,15 +36,15 @@ func tally(m *membership.Membership, from viewpoint) {
 		for i, member := range m.Members {
 			m.Members[i].Up = counts(member)
 		}
-	default: // no member is to blame, and it is more useful to know who answers
+	default: // no member is at fault, so it is more useful to show which ones respond
 		m.Survives = min(m.Survives, 0)
 	}
 	m.Survives = survives(m, from.embedded)
 	if slices.ContainsFunc(m.Members, full) {
-		m.Survives = min(m.Survives, 0) // it fails already
+		m.Survives = min(m.Survives, 0) // writes already fail
 	}
-	// A server that serves has a majority, whatever the polls say. If enough members are there, another one that serves
-	// proves it, too, and a server that only waits for them has no evidence to the contrary.
+	// A server that serves has a majority, whatever the polls show. If enough members are there, another one that
+	// serves proves it, too, and a server that only waits for them has no evidence to the contrary.
 	if from.healthy || majority && (m.Present() > 0 || !from.suspended) {
 		m.Survives = max(m.Survives, 0)
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 )
 
-func TestTally(t *testing.T) {
+func TestOnlyServingMembersCount(t *testing.T) {
 	kinds := map[rune]membership.Condition{
 		'u': {},
 		'c': {State: membership.Away, Causes: membership.Suspended | membership.Unready},
@@ -33,7 +33,7 @@ func TestTally(t *testing.T) {
 			got.Members = append(got.Members, m)
 		}
 		serves := c.members[0] == 'u'
-		tally(got, viewpoint{embedded: c.etcd == embedded, healthy: serves, suspended: !serves})
+		countMembers(got, viewpoint{embedded: c.etcd == embedded, healthy: serves, suspended: !serves})
 		if got.Present() != c.count || got.Survives != c.survives {
 			t.Errorf("%s on an etcd that survives %d: got %d that survive %d; want %d and %d",
 				c.members, c.etcd, got.Present(), got.Survives, c.count, c.survives)

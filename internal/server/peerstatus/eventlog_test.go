@@ -14,11 +14,11 @@ import (
 
 func at(second int64) time.Time { return time.Unix(second, 0) }
 
-// TestNews follows member a while b, the leader, and then c fail and come back.
-func TestNews(t *testing.T) {
+// TestNewEventsFollowFailuresAndReturns follows member a while b, the leader, and then c fail and come back.
+func TestNewEventsFollowFailuresAndReturns(t *testing.T) {
 	type event = membership.MemberEvent
 	var seen observer
-	story := []event{{Time: at(0), Kind: membership.MemberLeads, Member: "b"}}
+	logged := []event{{Time: at(0), Kind: membership.MemberLeads, Member: "b"}}
 	for _, c := range []struct {
 		now          int64
 		b, c         int64 // since when each is down; 0: it is up
@@ -46,19 +46,19 @@ func TestNews(t *testing.T) {
 		m := &membership.Membership{Members: []membership.Member{
 			{Name: "a", Up: true}, {Name: "b", Up: c.b == 0, Since: at(c.b)}, {Name: "c", Up: c.c == 0, Since: at(c.c)},
 		}}
-		if seen.look(at(c.now), c.works, c.leads, m); !c.leads {
+		if seen.observe(at(c.now), c.works, c.leads, m); !c.leads {
 			continue
 		}
-		got := seen.news(story, nil, m, "a", 50*time.Millisecond, at(c.now))
+		got := seen.newEvents(logged, nil, m, "a", 50*time.Millisecond, at(c.now))
 		if len(got)+len(c.want) > 0 && !reflect.DeepEqual(got, c.want) {
 			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)
 		}
-		story, seen.outages, seen.missed = append(story, got...), nil, nil
+		logged, seen.outages, seen.downEvents = append(logged, got...), nil, nil
 	}
 }
 
 // Member a misses b and c from second 10 to 32. They have either restarted, or a was cut off from them.
-func TestLostMajoritySaysWhoWasDown(t *testing.T) {
+func TestLostMajorityRecordsWhoWasDown(t *testing.T) {
 	const down = "outage  10, down b 10, down c 10"
 	for _, c := range []struct {
 		leads   bool
@@ -71,14 +71,14 @@ func TestLostMajoritySaysWhoWasDown(t *testing.T) {
 			}}
 		}
 		var seen observer
-		seen.look(at(11), false, false, members(false, 10))
+		seen.observe(at(11), false, false, members(false, 10))
 		m := members(true, c.started)
-		seen.look(at(32), true, c.leads, m)
-		story := []membership.MemberEvent{{Kind: membership.MemberLeads, Member: "a"}}
+		seen.observe(at(32), true, c.leads, m)
+		logged := []membership.MemberEvent{{Kind: membership.MemberLeads, Member: "a"}}
 		var got []string
-		for round := 0; round < 2 && (c.leads || seen.proven); round++ { // the second one must add nothing
-			for _, e := range seen.news(story, nil, m, "a", 0, at(32)) {
-				story, got = append(story, e), append(got, fmt.Sprint(e.Kind, " ", e.Member, " ", e.Time.Unix()))
+		for round := 0; round < 2 && (c.leads || seen.majorityWasDown); round++ { // the second one must add nothing
+			for _, e := range seen.newEvents(logged, nil, m, "a", 0, at(32)) {
+				logged, got = append(logged, e), append(got, fmt.Sprint(e.Kind, " ", e.Member, " ", e.Time.Unix()))
 			}
 		}
 		if strings.Join(got, ", ") != c.want {
@@ -87,7 +87,7 @@ func TestLostMajoritySaysWhoWasDown(t *testing.T) {
 	}
 }
 
-func TestSurvives(t *testing.T) {
+func TestSurvivesCountsTheFailuresLeft(t *testing.T) {
 	// A letter is a member or an etcd: u is up, d is down, and l is a learner.
 	for _, c := range []struct {
 		members, etcd string
@@ -111,10 +111,10 @@ func TestSurvives(t *testing.T) {
 	}
 }
 
-// TestNewsOfGreetings has member b stop, and come back with a new ID and the news that writes were lost.
-func TestNewsOfGreetings(t *testing.T) {
+// Member b stops, and comes back with a new ID and a handshake that reports lost writes.
+func TestHandshakesYieldEventsForReplacementAndLoss(t *testing.T) {
 	type event = membership.MemberEvent
-	story := []event{
+	logged := []event{
 		{Kind: membership.MemberLeads, Member: "a"},
 		{Time: at(10), Kind: membership.MemberDown, Member: "b", Stopped: true, Started: at(1)},
 	}
@@ -144,16 +144,16 @@ func TestNewsOfGreetings(t *testing.T) {
 		polled := []member.PeerState{{Member: bootstrap.Member{ID: c.greeting.ID, Name: "b"}, Greeting: &c.greeting}}
 		m := &membership.Membership{
 			Members: []membership.Member{{Name: "b", Up: true, Since: at(c.started)}},
-			Losses:  losses(story, polled, at(c.now)),
+			Losses:  losses(logged, polled, at(c.now)),
 		}
 		seen := observer{facts: new(Collector).factsOf(polled)}
-		got := seen.news(story, ids, m, "a", 0, at(c.now))
+		got := seen.newEvents(logged, ids, m, "a", 0, at(c.now))
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("at second %d: got %+v, want %+v", c.now, got, c.want)
 		}
-		story = append(story, got...)
+		logged = append(logged, got...)
 	}
-	if got := losses(story, nil, at(40)); len(got) != 1 {
+	if got := losses(logged, nil, at(40)); len(got) != 1 {
 		t.Errorf("after the greeting is gone, the losses are %+v; want one", got)
 	}
 }
@@ -161,7 +161,7 @@ func TestNewsOfGreetings(t *testing.T) {
 func TestMemberThatDoesNotServe(t *testing.T) {
 	m := membership.Member{Name: "b", Since: at(10), Problem: "serves no clients"}
 	for now, want := range map[int64]bool{11: false, 20: true} { // at first it may be starting
-		if e, got := change(m, facts{present: true}, nil, "", at(now)); got != want {
+		if e, got := memberChange(m, memberFacts{present: true}, nil, "", at(now)); got != want {
 			t.Errorf("at second %d: got %+v, %t; want %t", now, e, got, want)
 		}
 	}
@@ -170,7 +170,7 @@ func TestMemberThatDoesNotServe(t *testing.T) {
 func TestReturnAfterStop(t *testing.T) {
 	down := &membership.MemberEvent{Time: at(10), Kind: membership.MemberDown, Stopped: true, Started: at(1)}
 	for noticed, want := range map[int64]int64{14: 11, 60: 60} { // a long start counts as time away
-		got, _ := change(membership.Member{Up: true, Since: at(11)}, facts{}, down, "", at(noticed))
+		got, _ := memberChange(membership.Member{Up: true, Since: at(11)}, memberFacts{}, down, "", at(noticed))
 		if !got.Time.Equal(at(want)) || got.LastedMs != (want-10)*1000 {
 			t.Errorf("noticed at second %d: got %+v; want a return at second %d", noticed, got, want)
 		}

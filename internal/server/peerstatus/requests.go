@@ -27,6 +27,10 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/relay"
 )
 
+// This file holds the HTTP requests between the servers, which run over TLS on the relay's port. Most of them collect
+// what only one server knows: the sessions, watches and traffic of its own clients, its load, and when it did not
+// serve.
+
 const (
 	reportPath   = "/report"
 	sessionsPath = "/sessions"
@@ -36,14 +40,14 @@ const (
 	maxCacheAge = 500 * time.Millisecond
 )
 
-// trust says how the servers recognise each other.
+// trust returns how the servers authenticate each other.
 func (o Options) trust() relay.Trust {
 	return relay.Trust{Secret: o.Server.Replica().Secret, Members: o.Members}
 }
 
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialTLS adds TLS below net/http.
+// dialTLS returns a dial function that does the TLS handshake itself, so that net/http sees a plain connection.
 func dialTLS(trust relay.Trust) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		config, err := trust.QuestionConfig()
@@ -55,56 +59,57 @@ func dialTLS(trust relay.Trust) dialFunc {
 	}
 }
 
-// newClient returns a client that keeps a connection for each of a round's concurrent questions. With net/http's
+// newClient returns a client that keeps a connection for each of a round's concurrent requests. With net/http's
 // default of two, every round would pay for a TLS handshake.
 func newClient(dial dialFunc) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 8}}
 }
 
-// opaque hides from net/http that a listener's connections use TLS, because net/http would not know the negotiated
-// protocol.
-type opaque struct{ net.Listener }
+// tlsHidingListener hides from net/http that a listener's connections use TLS, because net/http would not know the
+// negotiated protocol.
+type tlsHidingListener struct{ net.Listener }
 
-func (l opaque) Accept() (net.Conn, error) {
+func (l tlsHidingListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	return struct{ net.Conn }{c}, err
 }
 
 func (c *Collector) serve(ctx context.Context) {
 	mux := http.NewServeMux()
-	mux.Handle(reportPath, answering(func(context.Context) (report, error) {
-		own := c.own()
+	mux.Handle(reportPath, jsonHandler(func(context.Context) (report, error) {
+		own := c.ownReport()
 		return report{own, own.Condition.Causes, time.Now(), new(c.delays()), c.unreached(time.Now())}, nil
 	}))
-	mux.HandleFunc(treePath, c.testify)
+	mux.HandleFunc(treePath, c.serveTree)
 	mux.HandleFunc(absencesPath, c.serveAbsences)
-	mux.Handle(trafficPath, answering(c.o.Own.Traffic))
-	mux.Handle(watchesPath, answering(c.o.Own.Watches))
+	mux.Handle(trafficPath, jsonHandler(c.o.Own.Traffic))
+	mux.Handle(watchesPath, jsonHandler(c.o.Own.Watches))
 	mux.HandleFunc(watchersPath, c.serveWatchers)
-	mux.Handle(sessionsPath, answering(func(ctx context.Context) ([]*hbasemodel.Session, error) {
+	mux.Handle(sessionsPath, jsonHandler(func(ctx context.Context) ([]*hbasemodel.Session, error) {
 		all, err := c.o.Own.Sessions(ctx)
 		return slices.DeleteFunc(all, func(s *hbasemodel.Session) bool { return !s.Told() }), err
 	}))
 	mux.HandleFunc(loadsPath, func(w http.ResponseWriter, r *http.Request) {
 		since, _ := strconv.ParseInt(r.FormValue("since"), 10, 64) // 0 on failure, which means all
 		loads := func(context.Context) ([]sourceapi.Load, error) { return c.o.Loads(time.Unix(0, since)) }
-		answering(loads).ServeHTTP(w, r)
+		jsonHandler(loads).ServeHTTP(w, r)
 	})
 	for path, handler := range c.o.Routes {
 		mux.Handle(path, handler)
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return c.o.trust().QuestionConfig()
-	}}
+	config := &tls.Config{
+		MinVersion:         tls.VersionTLS13,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.o.trust().QuestionConfig() },
+	}
 	server := &http.Server{
 		Handler: mux, ReadHeaderTimeout: timeouts.Answer, IdleTimeout: time.Minute,
 		ErrorLog: log.New(io.Discard, "", 0),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	_ = server.Serve(opaque{tls.NewListener(c.o.Listener, config)}) // returns when it is closed
+	_ = server.Serve(tlsHidingListener{tls.NewListener(c.o.Listener, config)}) // returns when it is closed
 }
 
-func answering[A any](answer func(context.Context) (A, error)) http.Handler {
+func jsonHandler[A any](answer func(context.Context) (A, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a, err := answer(r.Context())
 		if err != nil {
@@ -137,7 +142,7 @@ func (c *Collector) addresses() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	all := map[string]string{}
-	for name, o := range c.others {
+	for name, o := range c.peers {
 		if o.Address != "" {
 			all[name] = o.Address
 		}
@@ -196,11 +201,11 @@ func (k *cache[A]) ask(ctx context.Context, c *Collector, path string) (answers 
 	if time.Since(k.at) > maxCacheAge {
 		k.answers, k.at = askAll[A](context.WithoutCancel(ctx), c, path), time.Now()
 	}
-	return k.answers, silent(c, k.answers)
+	return k.answers, unresponsive(c, k.answers)
 }
 
-// silent returns the names of the other members that have not answered.
-func silent[A any](c *Collector, answers map[string]A) (names []string) {
+// unresponsive returns the names of the other members that have not answered.
+func unresponsive[A any](c *Collector, answers map[string]A) (names []string) {
 	for _, m := range c.Membership().Members {
 		if _, answered := answers[m.Name]; !answered && m.Name != c.o.Name {
 			names = append(names, m.Name)
@@ -214,10 +219,10 @@ func (c *Collector) Loads(ctx context.Context, since time.Time) (map[string][]so
 	all := askAll[[]sourceapi.Load](ctx, c, fmt.Sprintf("%s?since=%d", loadsPath, since.UnixNano()))
 	own, err := c.o.Loads(since)
 	if err != nil {
-		return all, append(silent(c, all), c.o.Name)
+		return all, append(unresponsive(c, all), c.o.Name)
 	}
 	all[c.o.Name] = own
-	return all, silent(c, all)
+	return all, unresponsive(c, all)
 }
 
 // AddSessions implements monitor.PeerStatus.
@@ -275,8 +280,8 @@ func addCounts(a, b []hbasemodel.PathCount) []hbasemodel.PathCount {
 
 const trafficPath = "/traffic"
 
-// countTraffic asks the other servers what their clients did.
-func (c *Collector) countTraffic(ctx context.Context) {
+// pollTraffic fetches the other servers' records of unusual client traffic.
+func (c *Collector) pollTraffic(ctx context.Context) {
 	answers := askAll[hbasemodel.Traffic](ctx, c, trafficPath)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -306,18 +311,20 @@ func (c *Collector) AddTraffic(t *hbasemodel.Traffic) {
 const watchersPath = "/watchers"
 
 // Watchers implements monitor.PeerStatus.
-func (c *Collector) Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string) {
+func (c *Collector) Watchers(
+	ctx context.Context, f hbasemodel.WatchFilter,
+) (rows []hbasemodel.Watch, missing []string) {
 	filter, _ := json.Marshal(f) // cannot fail for this type
 	answers := askAll[[]hbasemodel.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
 	for _, answer := range answers {
 		rows = append(rows, answer...)
 	}
-	return rows, silent(c, answers)
+	return rows, unresponsive(c, answers)
 }
 
 // serveWatchers answers another member's call of Watchers.
 func (c *Collector) serveWatchers(w http.ResponseWriter, r *http.Request) {
-	answering(func(ctx context.Context) ([]hbasemodel.Watch, error) {
+	jsonHandler(func(ctx context.Context) ([]hbasemodel.Watch, error) {
 		var f hbasemodel.WatchFilter
 		if err := json.Unmarshal([]byte(r.FormValue("filter")), &f); err != nil {
 			return nil, err
@@ -334,7 +341,8 @@ func (c *Collector) serveAbsences(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(c.o.Absences(time.Unix(since, 0))) // the caller may have gone
 }
 
-// Attendance asks all servers when they served no client. While a ZooKeeper serves the tree, nobody misses them.
+// Attendance asks all servers for the periods in which they served no client. While a ZooKeeper serves the tree, those
+// periods do not matter, and it returns none.
 func (c *Collector) Attendance(ctx context.Context, since time.Time) incident.Attendance {
 	a := incident.Attendance{Self: c.o.Name, External: !c.o.Backend.Embedded, Absences: map[string][]incident.Absence{}}
 	if c.o.Server.Source() != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-// Only the first round of questions opens connections.
+// Only the first round of requests opens connections.
 func TestRoundsReuseConnections(t *testing.T) {
 	paths := []string{reportPath, treePath, trafficPath, sessionsPath}
 	arrived, release := make(chan struct{}), make(chan struct{})
@@ -50,7 +50,7 @@ func TestRoundsReuseConnections(t *testing.T) {
 	}
 }
 
-func TestAddCounts(t *testing.T) {
+func TestAddCountsMergesWithoutChangingItsInputs(t *testing.T) {
 	counts := func(text string) (all []hbasemodel.PathCount) { // "a1 b2"
 		for _, word := range strings.Fields(text) {
 			all = append(all, hbasemodel.PathCount{Path: word[:1], Count: int(word[1] - '0')})

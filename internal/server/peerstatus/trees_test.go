@@ -17,54 +17,55 @@ import (
 
 var ownDigest = record.Digest{Zxid: 10, Sum: 1}
 
-// heard returns a round of member a, in which b and c have answered.
-func heard(leader string, answers map[string]testimony) hearing {
-	return hearing{
+// roundOf returns a round of member a, in which b and c have answered.
+func roundOf(leader string, answers map[string]treeResponse) treeRound {
+	return treeRound{
 		own: ownDigest, answers: answers, voters: []string{"a", "b", "c"}, leader: leader, trusted: leader == "a",
 	}
 }
 
-func TestStanding(t *testing.T) {
-	type answers = map[string]testimony
-	same, other := testimony{Digest: ownDigest, Last: 99}, testimony{Digest: record.Digest{Zxid: 10, Sum: 2}, Last: 10}
-	backed := testimony{Digest: other.Digest, Last: 10, Backed: true}
+func TestMemberStopsOnlyWhileTheQuorumsTreeDiffers(t *testing.T) {
+	type answers = map[string]treeResponse
+	same, other := treeResponse{Digest: ownDigest, Last: 99},
+		treeResponse{Digest: record.Digest{Zxid: 10, Sum: 2}, Last: 10}
+	backed := treeResponse{Digest: other.Digest, Last: 10, Backed: true}
 	for _, c := range []struct {
 		name   string
-		round  hearing
+		round  treeRound
 		proven bool
 		stops  string
 	}{
-		{"all agree, under writes", heard("b", answers{"b": same, "c": same}), true, ""},
-		{"another follower differs", heard("b", answers{"b": same, "c": other}), true, ""},
-		{"an election", heard("", nil), false, ""},
-		{"the leader is silent", heard("b", answers{"c": other}), false, ""},
-		{"it differs", heard("b", answers{"b": backed, "c": backed}), false, "differs from"},
-		{"it is ahead", heard("b", answers{"b": {Last: 9}}), false, "is ahead of"},
-		{"only the leader differs", heard("b", answers{"b": other, "c": same}), true, ""},
-		{"it leads, and the majority differs", heard("a", answers{"b": backed, "c": backed}), false, "differs from"},
-		{"it leads, and every comparison fails", heard("a", answers{"b": other, "c": other}), true, ""},
+		{"all agree, under writes", roundOf("b", answers{"b": same, "c": same}), true, ""},
+		{"another follower differs", roundOf("b", answers{"b": same, "c": other}), true, ""},
+		{"an election", roundOf("", nil), false, ""},
+		{"the leader is silent", roundOf("b", answers{"c": other}), false, ""},
+		{"it differs", roundOf("b", answers{"b": backed, "c": backed}), false, "differs from"},
+		{"it is ahead", roundOf("b", answers{"b": {Last: 9}}), false, "is ahead of"},
+		{"only the leader differs", roundOf("b", answers{"b": other, "c": same}), true, ""},
+		{"it leads, and the majority differs", roundOf("a", answers{"b": backed, "c": backed}), false, "differs from"},
+		{"it leads, and every comparison fails", roundOf("a", answers{"b": other, "c": other}), true, ""},
 	} {
-		var s standing
+		var s treeState
 		var got string
 		for round := range int64(maxObjections) {
 			if got != "" {
 				t.Errorf("%s: got %q after %d rounds; want it to serve", c.name, got, round)
 			}
-			if err := s.hear(c.round, at(round)); err != nil {
+			if err := s.update(c.round, at(round)); err != nil {
 				got = err.Error()
 			}
 		}
-		proven := s.proven(at(maxObjections))
+		proven := s.isConfirmed(at(maxObjections))
 		if proven != c.proven || (got == "") != (c.stops == "") || !strings.Contains(got, c.stops) {
 			t.Errorf("%s: got proven %t and %q; want %t and %q", c.name, proven, got, c.proven, c.stops)
 		}
-		if err := s.hear(heard("", nil), at(maxObjections).Add(timeouts.Evidence)); err != nil {
+		if err := s.update(roundOf("", nil), at(maxObjections).Add(timeouts.Evidence)); err != nil {
 			t.Errorf("%s: got %v after the objections have ended; want it to serve", c.name, err)
 		}
 	}
 }
 
-func TestClockAhead(t *testing.T) {
+func TestClockAheadIsALowerBound(t *testing.T) {
 	for clock, want := range map[int64]time.Duration{11: 0, 20: 8 * time.Second, 5: -5 * time.Second} {
 		if got := (&report{Clock: at(clock)}).ahead(at(10), at(12)); got != want {
 			t.Errorf("a clock that shows %d between 10 and 12 is %v ahead; want %v", clock, got, want)
@@ -72,8 +73,8 @@ func TestClockAhead(t *testing.T) {
 	}
 }
 
-// A testimony without the asker's digest is an objection, so a member that lags must get none.
-func TestLaggingMemberGetsNoTestimony(t *testing.T) {
+// A response without the requester's digest is an objection, so a member that lags must get none.
+func TestLaggingMemberGetsNoObjection(t *testing.T) {
 	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +85,7 @@ func TestLaggingMemberGetsNoTestimony(t *testing.T) {
 		last - 100: http.StatusServiceUnavailable, last: http.StatusOK, last + 100: http.StatusOK,
 	} {
 		answer := httptest.NewRecorder()
-		c.testify(answer, httptest.NewRequest(http.MethodGet, fmt.Sprintf("%s?zxid=%d", treePath, int64(zxid)), nil))
+		c.serveTree(answer, httptest.NewRequest(http.MethodGet, fmt.Sprintf("%s?zxid=%d", treePath, int64(zxid)), nil))
 		if answer.Code != want {
 			t.Errorf("a member that is %d ahead gets status %d; want %d", int64(zxid-last), answer.Code, want)
 		}
