@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
-func TestEmbedded(t *testing.T) {
+func TestEmbeddedServesAndLocksItsDirectory(t *testing.T) {
 	c := backend.EmbeddedConfig{Dir: t.TempDir(), UnsafeNoSync: true}
 	db, err := backend.Embedded(t.Context(), c)
 	if err != nil {

@@ -17,12 +17,12 @@ type Verdict string
 const (
 	Good    Verdict = "ok"
 	Around  Verdict = "worked around"
-	Unknown Verdict = "not known" // because it does not answer just now
-	Risky   Verdict = "risky"     // it works, but those who make it advise against it
+	Unknown Verdict = "not known" // etcd does not respond at the moment
+	Risky   Verdict = "risky"     // it works, but its maintainers advise against it
 	Refused Verdict = "refused"   // hquorum does not start on it
 )
 
-// Finding is one thing that was looked at.
+// Finding is the result of one check.
 type Finding struct {
 	Subject string  `json:"subject"`
 	Found   string  `json:"found"`
@@ -40,7 +40,7 @@ type Report struct {
 	Usable    bool            `json:"usable"`
 }
 
-// EndpointFound is one endpoint of an external etcd.
+// EndpointFound describes one endpoint of an external etcd.
 type EndpointFound struct {
 	Endpoint string `json:"endpoint"`
 	Version  string `json:"version,omitempty"`
@@ -50,13 +50,13 @@ type EndpointFound struct {
 	Problem  string `json:"problem,omitempty"`
 }
 
-// Check tells what Open would find, without changing anything there. An error says
-// that there is nothing to look at: it is unreachable, or refuses us.
+// Check reports what Open would find, without changing anything. An error means that there is nothing to check, because
+// etcd is unreachable or refuses access.
 func Check(ctx context.Context, o Options) (Report, error) {
 	if len(o.External.Endpoints) == 0 {
-		return checkDir(ctx, o.Embedded.life())
+		return checkDir(ctx, o.Embedded.memberConfig())
 	}
-	found, err := external.Check(ctx, o.External.remote())
+	found, err := external.Check(ctx, o.External.clientConfig())
 	if found.Findings == nil {
 		return Report{}, err
 	}
@@ -69,7 +69,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	return r, err
 }
 
-// checkDir looks at where an embedded etcd lives, or would.
+// checkDir checks the directory of an embedded etcd, which need not exist yet.
 func checkDir(ctx context.Context, c member.Config) (Report, error) {
 	r := Report{Kind: KindEmbedded, Usable: true}
 	if !c.Member.Alone() {
@@ -99,7 +99,7 @@ func (r Report) with(found ...fault.Finding) Report {
 	return r
 }
 
-// running reports a server that has the directory open.
+// running completes r from the response of a server that is running in the directory.
 func (r Report) running(c Cluster) Report {
 	r.Cluster = c.ID
 	if len(c.Members) > 1 {

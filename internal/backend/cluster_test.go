@@ -314,7 +314,7 @@ func TestClusterCompacts(t *testing.T) {
 // itself.
 func TestClusterFull(t *testing.T) {
 	c := newTrio(t, func(config *EmbeddedConfig) {
-		config.Quota, config.turn = 16*mib, 3*time.Second
+		config.Quota, config.defragTurn = 16*mib, 3*time.Second
 		config.Log = zerolog.Nop()
 	})
 	c.start("n1", "n2", "n3")

@@ -19,6 +19,8 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
+// This file starts an embedded etcd, and reads and checks the data of a stopped one.
+
 // EmbeddedConfig describes an embedded etcd. The public EmbeddedConfig explains the first fields.
 type EmbeddedConfig struct {
 	Dir, Prefix, Journal      string
@@ -32,14 +34,14 @@ type EmbeddedConfig struct {
 	// Replace allows a new etcd in a directory that has lost its own, and still has other files of a server. Set it
 	// if you bring the data, for example from a snapshot.
 	Replace bool
-	// NoMajority, if set, is told the same reason as Waiting, again and again, while too many members are missing.
+	// NoMajority, if set, is called repeatedly with the same reason as Waiting while too many members are missing.
 	NoMajority func(reason string)
 
-	turn time.Duration // a member's, to defragment; 0 means the default
+	defragTurn time.Duration // the length of a member's turn to defragment; 0 means the default
 }
 
-// life converts c.
-func (c EmbeddedConfig) life() member.Config {
+// memberConfig converts c to a member.Config.
+func (c EmbeddedConfig) memberConfig() member.Config {
 	m := c.Member
 	config := member.Config{
 		Dir: datadir.Dir{
@@ -47,7 +49,7 @@ func (c EmbeddedConfig) life() member.Config {
 			RequireData: c.RequireData, Replace: c.Replace, Log: c.Log,
 		},
 		Member: m, Journal: m.Alone() && c.Journal != NoJournal, Quota: c.Quota, MaxBuffer: c.MaxBuffer,
-		UnsafeNoSync: c.UnsafeNoSync, Turn: c.turn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,
+		UnsafeNoSync: c.UnsafeNoSync, Turn: c.defragTurn, Waiting: c.Waiting, NoMajority: c.NoMajority, Log: c.Log,
 	}
 	if config.Journal {
 		config.JournalDir = c.Journal
@@ -55,22 +57,21 @@ func (c EmbeddedConfig) life() member.Config {
 	return config
 }
 
-// Embedded starts an etcd in this process and waits until it serves, which a
-// member of a new cluster does when the others have started, too. Alone it
-// listens on nothing: the only client is the one returned. ctx bounds the start,
-// which replays the log and so takes longer after a crash.
+// Embedded starts an etcd in this process, and waits until it serves. A member of a new cluster serves only once the
+// others have started too. A single etcd listens on no port, so the returned client is its only one. ctx bounds the
+// start, which replays the WAL and so takes longer after a crash.
 func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
-	if err := c.life().Dir.Suits(); err != nil {
+	if err := c.memberConfig().Dir.Suits(); err != nil {
 		return nil, err
 	}
-	if err := member.AwaitRoom(ctx, c.life()); err != nil {
+	if err := member.AwaitRoom(ctx, c.memberConfig()); err != nil {
 		return nil, err
 	}
 	release, err := datadir.Lock(c.Dir)
 	if err != nil {
 		return nil, err
 	}
-	b, err := startEmbedded(ctx, c.life())
+	b, err := startEmbedded(ctx, c.memberConfig())
 	if errors.Is(err, embedded.ErrStillOpen) { // the lock stays, so that nobody opens the directory
 		return nil, err
 	}
@@ -105,7 +106,7 @@ func startEmbedded(ctx context.Context, c member.Config) (*Backend, error) {
 	return b, nil
 }
 
-// recoverJournal writes to etcd what a killed server has left in its journal, whether or not this one will have one.
+// recoverJournal writes to etcd what a killed server has left in its journal, even if the journal is now disabled.
 func (b *Backend) recoverJournal(ctx context.Context, c member.Config) error {
 	home := &journal.Home{DataDir: c.Dir.Path, Place: c.JournalDir, Crashed: b.local.Etcd.Fail, Log: c.Log}
 	if c.Journal {
@@ -150,7 +151,7 @@ func (s Stored) Load(ctx context.Context, each func(store.KV) error) (rev store.
 // whether the two agree, and the journal. It changes no file, and does not check the tree in the database. The state
 // that a crash or a power cut leaves does not count as damage.
 //
-// The error matches ErrInUse if a server is running in dir. Otherwise it matches ErrDir, and says what is damaged and
+// The error matches ErrInUse if a server is running in dir. Otherwise it matches ErrDir, and describes the damage and
 // what to do.
 func CheckData(dir string) (err error) {
 	d := datadir.Dir{Path: dir, RequireData: true}
@@ -165,14 +166,16 @@ func CheckData(dir string) (err error) {
 	return d.CheckFiles()
 }
 
-// CheckDir refuses the directory of a ZooKeeper, which a zoo.cfg names: clients would find nothing of what
-// is in there, and HBase takes an empty quorum for a new cluster's. The error matches ErrDir.
+// CheckDir refuses a ZooKeeper's data directory, such as the one that a zoo.cfg names. Clients would find none of its
+// znodes, and HBase would take the empty quorum for that of a new cluster. The error matches ErrDir.
 func CheckDir(dir string) error { return datadir.Dir{Path: dir}.RefuseZooKeeper() }
 
 // Free returns how many bytes can still be written to the disk of a directory.
 func Free(dir string) (int64, error) { return datadir.Free(dir) }
 
-// Survive makes the member whose data is in c.Dir, and which does not run, the only one
-// of its cluster: for when most are lost for good. What the others had agreed on without
-// it is gone, and if one of them lives there are two clusters. ctx bounds it.
-func Survive(ctx context.Context, c EmbeddedConfig) error { return member.Survive(ctx, c.life()) }
+// Survive makes the stopped member whose data is in c.Dir the only member of its cluster. Use it when a majority is
+// lost for good. Writes that the others committed without this member are lost, and if one of the others still runs,
+// there are two clusters. ctx bounds the call.
+func Survive(ctx context.Context, c EmbeddedConfig) error {
+	return member.Survive(ctx, c.memberConfig())
+}

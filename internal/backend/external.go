@@ -24,12 +24,12 @@ type ExternalConfig struct {
 	NoCompaction                 bool
 	Log                          zerolog.Logger
 
-	// Dir, if set, is a directory where Backend.Handle takes requests; it is made.
+	// Dir, if set, is the directory for the socket of Backend.Handle. It is created if necessary.
 	Dir string
 }
 
-// remote converts c.
-func (c ExternalConfig) remote() external.Config {
+// clientConfig converts c to an external.Config.
+func (c ExternalConfig) clientConfig() external.Config {
 	return external.Config{
 		Endpoints: c.Endpoints, TLS: c.TLS, User: c.User, Password: c.Password,
 		PasswordFile: c.PasswordFile, Prefix: c.Prefix, MaxBuffer: c.MaxBuffer, DialTimeout: c.DialTimeout, Log: c.Log,
@@ -37,10 +37,10 @@ func (c ExternalConfig) remote() external.Config {
 	}
 }
 
-// External connects to a cluster, finds out what it can do, and refuses one that
-// cannot do what is needed. At least one member must answer.
+// External connects to a cluster, detects its capabilities, and refuses it if it lacks one that hquorum needs. At least
+// one member must respond.
 func External(ctx context.Context, c ExternalConfig) (*Backend, error) {
-	client, err := external.Connect(ctx, c.remote())
+	client, err := external.Connect(ctx, c.clientConfig())
 	if err != nil {
 		return nil, err
 	}

@@ -24,34 +24,34 @@ import (
 
 func walDir(etcd string) string { return filepath.Join(etcd, "member", "wal") }
 
-// stopped is the data directory of a stopped etcd.
-type stopped struct {
+// stoppedEtcd is the data directory of a stopped etcd.
+type stoppedEtcd struct {
 	t   *testing.T
 	dir string
 }
 
-func (s stopped) must(err error) {
+func (s stoppedEtcd) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s stopped) etcd() string { return filepath.Join(s.dir, "etcd") }
-func (s stopped) wal() string  { return filepath.Join(walDir(s.etcd()), firstLog) }
-func (s stopped) db() string   { return files.DatabaseFile(s.etcd()) }
+func (s stoppedEtcd) etcd() string { return filepath.Join(s.dir, "etcd") }
+func (s stoppedEtcd) wal() string  { return filepath.Join(walDir(s.etcd()), firstLog) }
+func (s stoppedEtcd) db() string   { return files.DatabaseFile(s.etcd()) }
 
-func (s stopped) copyFor(t *testing.T) stopped {
+func (s stoppedEtcd) copyFor(t *testing.T) stoppedEtcd {
 	t.Helper()
-	other := stopped{t, t.TempDir()}
+	other := stoppedEtcd{t, t.TempDir()}
 	other.must(exec.Command("cp", "-a", s.dir+"/.", other.dir).Run())
 	return other
 }
 
 // place returns the offset of the first occurrence of text in the WAL.
-func (s stopped) place(text string) int64 { return s.placeAfter(0, text) }
+func (s stoppedEtcd) place(text string) int64 { return s.placeAfter(0, text) }
 
-func (s stopped) placeAfter(from int64, text string) int64 {
+func (s stoppedEtcd) placeAfter(from int64, text string) int64 {
 	s.t.Helper()
 	file, err := os.Open(s.wal())
 	s.must(err)
@@ -67,9 +67,9 @@ func (s stopped) placeAfter(from int64, text string) int64 {
 }
 
 // record returns the offset of the WAL record that contains text.
-func (s stopped) record(text string) int64 { return s.recordAt(s.place(text)) }
+func (s stoppedEtcd) record(text string) int64 { return s.recordAt(s.place(text)) }
 
-func (s stopped) recordAt(place int64) int64 {
+func (s stoppedEtcd) recordAt(place int64) int64 {
 	s.t.Helper()
 	file, err := os.Open(s.wal())
 	s.must(err)
@@ -85,7 +85,7 @@ func (s stopped) recordAt(place int64) int64 {
 	}
 }
 
-func (s stopped) write(name string, at int64, b []byte) {
+func (s stoppedEtcd) write(name string, at int64, b []byte) {
 	s.t.Helper()
 	file, err := os.OpenFile(name, os.O_WRONLY, 0)
 	s.must(err)
@@ -94,15 +94,15 @@ func (s stopped) write(name string, at int64, b []byte) {
 }
 
 // set changes a byte of the WAL. cut truncates the WAL.
-func (s stopped) set(at int64, b byte) { s.write(s.wal(), at, []byte{b}) }
-func (s stopped) cut(at int64)         { s.must(os.Truncate(s.wal(), at)) }
+func (s stoppedEtcd) set(at int64, b byte) { s.write(s.wal(), at, []byte{b}) }
+func (s stoppedEtcd) cut(at int64)         { s.must(os.Truncate(s.wal(), at)) }
 
 // zeroFrom makes the WAL look as if nothing was written after an offset.
-func (s stopped) zeroFrom(at int64) {
+func (s stoppedEtcd) zeroFrom(at int64) {
 	s.must(errors.Join(os.Truncate(s.wal(), at), os.Truncate(s.wal(), wal.SegmentSizeBytes)))
 }
 
-func (s stopped) update(bucket fmt.Stringer, change func(*bbolt.Bucket) error) {
+func (s stoppedEtcd) update(bucket fmt.Stringer, change func(*bbolt.Bucket) error) {
 	s.t.Helper()
 	db, err := bbolt.Open(s.db(), 0o600, &bbolt.Options{NoSync: true})
 	s.must(err)
@@ -111,7 +111,7 @@ func (s stopped) update(bucket fmt.Stringer, change func(*bbolt.Bucket) error) {
 }
 
 // shiftApplied adds by to the database's consistent index.
-func (s stopped) shiftApplied(by int64) {
+func (s stoppedEtcd) shiftApplied(by int64) {
 	s.update(schema.Meta, func(b *bbolt.Bucket) error {
 		index := binary.BigEndian.Uint64(b.Get(schema.MetaConsistentIndexKeyName)) + uint64(by)
 		return b.Put(schema.MetaConsistentIndexKeyName, binary.BigEndian.AppendUint64(nil, index))
@@ -119,7 +119,7 @@ func (s stopped) shiftApplied(by int64) {
 }
 
 // endsWithTwoPutsOf reports whether the two newest revisions of the database both contain mark.
-func (s stopped) endsWithTwoPutsOf(mark string) (both bool) {
+func (s stoppedEtcd) endsWithTwoPutsOf(mark string) (both bool) {
 	s.update(schema.Key, func(b *bbolt.Bucket) error {
 		revisions := b.Cursor()
 		_, last := revisions.Last()
@@ -142,8 +142,8 @@ func putMarks(t *testing.T, b *Backend, from, to int) {
 }
 
 // marked returns the directory of a single etcd with 30 marks, and a copy of its database from when it had 10.
-func marked(t *testing.T) (s stopped, olderDatabase []byte) {
-	s = stopped{t, t.TempDir()}
+func marked(t *testing.T) (s stoppedEtcd, olderDatabase []byte) {
+	s = stoppedEtcd{t, t.TempDir()}
 	for _, span := range [][2]int{{0, 10}, {10, 30}} {
 		olderDatabase, _ = os.ReadFile(s.db()) // there is none at first
 		b, err := Embedded(t.Context(), EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true, Log: zerolog.Nop()})
@@ -159,25 +159,25 @@ func marked(t *testing.T) (s stopped, olderDatabase []byte) {
 func TestFilesOfSingleServer(t *testing.T) {
 	t.Parallel()
 	template, older := marked(t)
-	unapplied := func(s stopped) { s.must(os.WriteFile(s.db(), older, 0o600)) }
-	zeroBlock := func(s stopped, text string) { s.write(s.wal(), s.place(text)&^4095, make([]byte, 4096)) }
-	revisions := func(change func(*bbolt.Cursor) error) func(stopped) {
-		return func(s stopped) { s.update(schema.Key, func(b *bbolt.Bucket) error { return change(b.Cursor()) }) }
+	unapplied := func(s stoppedEtcd) { s.must(os.WriteFile(s.db(), older, 0o600)) }
+	zeroBlock := func(s stoppedEtcd, text string) { s.write(s.wal(), s.place(text)&^4095, make([]byte, 4096)) }
+	revisions := func(change func(*bbolt.Cursor) error) func(stoppedEtcd) {
+		return func(s stoppedEtcd) { s.update(schema.Key, func(b *bbolt.Bucket) error { return change(b.Cursor()) }) }
 	}
-	for name, damage := range map[string]func(stopped){
-		"a hole":                      func(s stopped) { zeroBlock(s, "mark5.") },
-		"a hole in unapplied entries": func(s stopped) { unapplied(s); zeroBlock(s, "mark20.") },
-		"the end is zeros":            func(s stopped) { s.zeroFrom(s.record("mark29.")) },
-		"unapplied entries are cut":   func(s stopped) { unapplied(s); s.cut(s.place("mark20.")) },
-		"the last length is wrong":    func(s stopped) { unapplied(s); s.set(s.record("mark29.")+2, 1) },
-		"the last entry is wrong":     func(s stopped) { unapplied(s); s.set(s.place("mark29."), 'n') },
-		"an entry is a hard state":    func(s stopped) { unapplied(s); s.set(s.record("mark29.")+9, 3) },
-		"the WAL is empty":            func(s stopped) { s.cut(0) },
-		"the WAL's file is gone":      func(s stopped) { s.must(os.Remove(s.wal())) },
-		"the WAL is gone":             func(s stopped) { s.must(os.RemoveAll(walDir(s.etcd()))) },
-		"the index is after the end":  func(s stopped) { s.shiftApplied(64) },
-		"the index skips entries":     func(s stopped) { unapplied(s); s.shiftApplied(8) },
-		"the index repeats entries":   func(s stopped) { s.shiftApplied(-4) },
+	for name, damage := range map[string]func(stoppedEtcd){
+		"a hole":                      func(s stoppedEtcd) { zeroBlock(s, "mark5.") },
+		"a hole in unapplied entries": func(s stoppedEtcd) { unapplied(s); zeroBlock(s, "mark20.") },
+		"the end is zeros":            func(s stoppedEtcd) { s.zeroFrom(s.record("mark29.")) },
+		"unapplied entries are cut":   func(s stoppedEtcd) { unapplied(s); s.cut(s.place("mark20.")) },
+		"the last length is wrong":    func(s stoppedEtcd) { unapplied(s); s.set(s.record("mark29.")+2, 1) },
+		"the last entry is wrong":     func(s stoppedEtcd) { unapplied(s); s.set(s.place("mark29."), 'n') },
+		"an entry is a hard state":    func(s stoppedEtcd) { unapplied(s); s.set(s.record("mark29.")+9, 3) },
+		"the WAL is empty":            func(s stoppedEtcd) { s.cut(0) },
+		"the WAL's file is gone":      func(s stoppedEtcd) { s.must(os.Remove(s.wal())) },
+		"the WAL is gone":             func(s stoppedEtcd) { s.must(os.RemoveAll(walDir(s.etcd()))) },
+		"the index is after the end":  func(s stoppedEtcd) { s.shiftApplied(64) },
+		"the index skips entries":     func(s stoppedEtcd) { unapplied(s); s.shiftApplied(8) },
+		"the index repeats entries":   func(s stoppedEtcd) { s.shiftApplied(-4) },
 		"the last revision is gone":   revisions(func(c *bbolt.Cursor) error { c.Last(); return c.Delete() }),
 		"a revision is gone":          revisions(func(c *bbolt.Cursor) error { c.Last(); c.Prev(); return c.Delete() }),
 		"a revision is another one": revisions(func(c *bbolt.Cursor) error {
@@ -185,7 +185,7 @@ func TestFilesOfSingleServer(t *testing.T) {
 			key, _ := c.Next()
 			return c.Bucket().Put(slices.Clone(key), slices.Clone(value))
 		}),
-		"a member is another one": func(s stopped) {
+		"a member is another one": func(s stoppedEtcd) {
 			s.update(schema.Members, func(b *bbolt.Bucket) error {
 				key, value := b.Cursor().First()
 				return b.Put(slices.Clone(key), bytes.Replace(value, []byte(`"id"`), []byte(`"ie"`), 1))
@@ -207,16 +207,19 @@ func TestFilesOfSingleServer(t *testing.T) {
 		})
 	}
 	for name, c := range map[string]struct {
-		crash func(stopped)
+		crash func(stoppedEtcd)
 		keys  int64
 	}{
 		"entries are not applied": {unapplied, 30},
-		"the last entry is torn":  {func(s stopped) { unapplied(s); s.zeroFrom(s.place("mark29.")&^511 + 512) }, 29},
-		"a sector of the last entry is not written": {func(s stopped) {
+		"the last entry is torn": {func(s stoppedEtcd) {
+			unapplied(s)
+			s.zeroFrom(s.place("mark29.")&^511 + 512)
+		}, 29},
+		"a sector of the last entry is not written": {func(s stoppedEtcd) {
 			unapplied(s)
 			s.write(s.wal(), s.place("mark29.")&^511+1024, make([]byte, 512))
 		}, 29},
-		"etcd was about to clear the rest of the WAL": {func(s stopped) {
+		"etcd was about to clear the rest of the WAL": {func(s stoppedEtcd) {
 			unapplied(s)
 			s.cut(s.record("mark29."))
 		}, 29},
@@ -238,17 +241,17 @@ func TestFilesOfSingleServer(t *testing.T) {
 // TestFirstStartInterrupted checks that a directory in which etcd has stored nothing yet counts as empty.
 func TestFirstStartInterrupted(t *testing.T) {
 	t.Parallel()
-	for name, interrupt := range map[string]func(stopped){
-		"the WAL has no entries": func(s stopped) {
+	for name, interrupt := range map[string]func(stoppedEtcd){
+		"the WAL has no entries": func(s stoppedEtcd) {
 			w, err := wal.Create(nil, walDir(s.etcd()), []byte{8, 1, 16, 1})
 			s.must(err)
 			s.must(w.Close())
 		},
-		"the database has no pages": func(s stopped) { s.must(os.WriteFile(s.db(), make([]byte, 16<<10), 0o600)) },
+		"the database has no pages": func(s stoppedEtcd) { s.must(os.WriteFile(s.db(), make([]byte, 16<<10), 0o600)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := stopped{t, t.TempDir()}
+			s := stoppedEtcd{t, t.TempDir()}
 			s.must(os.MkdirAll(filepath.Dir(s.db()), 0o700))
 			interrupt(s)
 			b := mustEmbed(t, EmbeddedConfig{Dir: s.dir, UnsafeNoSync: true})
@@ -271,11 +274,11 @@ func TestFollowerAhead(t *testing.T) {
 	putMarks(t, c.running["n2"], 2, 12)
 	c.stop("n2")
 	c.stop("n3")
-	s := stopped{t, c.configs["n2"].Dir}
-	for name, damage := range map[string]func(stopped){
-		"a hole":             func(s stopped) { s.write(s.wal(), s.place("mark5.")&^4095, make([]byte, 4096)) },
-		"cut at an entry":    func(s stopped) { s.cut(s.record("mark5.")) },
-		"cut within another": func(s stopped) { s.cut(s.place("mark5.")) },
+	s := stoppedEtcd{t, c.configs["n2"].Dir}
+	for name, damage := range map[string]func(stoppedEtcd){
+		"a hole":             func(s stoppedEtcd) { s.write(s.wal(), s.place("mark5.")&^4095, make([]byte, 4096)) },
+		"cut at an entry":    func(s stoppedEtcd) { s.cut(s.record("mark5.")) },
+		"cut within another": func(s stoppedEtcd) { s.cut(s.place("mark5.")) },
 	} {
 		damaged := s.copyFor(t)
 		if damage(damaged); !errors.Is(CheckData(damaged.dir), ErrDir) {
@@ -284,7 +287,7 @@ func TestFollowerAhead(t *testing.T) {
 	}
 	torn := s.record("mark5.")
 	s.zeroFrom(s.place("mark5.")&^511 + 512)
-	stopped{t, c.configs["n3"].Dir}.shiftApplied(1 << 20) // it looks the same, but its keys do not confirm it
+	stoppedEtcd{t, c.configs["n3"].Dir}.shiftApplied(1 << 20) // it looks the same, but its keys do not confirm it
 	c.start("n1", "n2")
 	putMarks(t, c.running["n1"], 12, 30)
 	c.start("n3")
@@ -307,7 +310,7 @@ func TestFollowerAhead(t *testing.T) {
 func TestDamagedIndexAfterRepeatedPut(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
-	s := stopped{t, c.configs["n1"].Dir}
+	s := stoppedEtcd{t, c.configs["n1"].Dir}
 	for {
 		putMarks(t, c.running["n1"], 0, 2)
 		putMarks(t, c.running["n1"], 1, 2)

@@ -45,8 +45,8 @@ func (c *trio) waits(reason string, names ...string) {
 	var starting sync.WaitGroup
 	for i, name := range names {
 		config := c.configs[name]
-		config.Waiting = func(said string) {
-			if i == 0 && strings.Contains(said, reason) {
+		config.Waiting = func(text string) {
+			if i == 0 && strings.Contains(text, reason) {
 				cancel()
 			}
 		}
@@ -68,8 +68,8 @@ func (c *trio) whole(through string) {
 	c.await(through, "three voters", voting("n1", "n2", "n3"))
 }
 
-// TestListedLife founds a quorum, and then loses one disk, damages one, and loses two.
-func TestListedLife(t *testing.T) {
+// TestQuorumRecoversFromLostAndDamagedDisks bootstraps a quorum, and then loses one disk, damages one, and loses two.
+func TestQuorumRecoversFromLostAndDamagedDisks(t *testing.T) {
 	c := newTrio(t, nil)
 	c.waits("refuses connections", "n1", "n2")
 	c.start("n1", "n2", "n3")
@@ -113,8 +113,8 @@ func TestListedLife(t *testing.T) {
 	c.whole("n1")
 }
 
-// TestListedGrowth gives a list to three servers that have run alone.
-func TestListedGrowth(t *testing.T) {
+// TestSingleServerGrowsIntoAQuorum gives a list to three servers that have run alone.
+func TestSingleServerGrowsIntoAQuorum(t *testing.T) {
 	c := newTrio(t, nil)
 	for _, name := range []string{"n1", "n2", "n3"} {
 		member := c.configs[name].Member
@@ -134,7 +134,7 @@ func TestListedGrowth(t *testing.T) {
 	c.see("n3", "of n2")
 }
 
-func TestListedMistakes(t *testing.T) {
+func TestWrongSecretOrListIsExplained(t *testing.T) {
 	c := newTrio(t, nil)
 	right := c.configs["n3"]
 	c.change("n3", func(config *EmbeddedConfig) { giveSecrets(t, config, peers.NewSecret()) })
@@ -199,8 +199,8 @@ func TestSwitchToSecret(t *testing.T) {
 	}
 }
 
-// TestFormerMemberFoundsNothing starts a member that has lost its disk with a list that names only itself.
-func TestFormerMemberFoundsNothing(t *testing.T) {
+// TestFormerMemberDoesNotBootstrapAQuorum starts a member that has lost its disk with a list that names only itself.
+func TestFormerMemberDoesNotBootstrapAQuorum(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
 	c.stop("n1")

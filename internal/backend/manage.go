@@ -25,8 +25,11 @@ import (
 	"github.com/hquorum/hquorum/internal/storage/fault"
 )
 
-// socket is the name of the socket in its directory.
-const socket = "MEMBERS"
+// This file serves HTTP on a Unix socket in the data directory, and holds Manager, the client for it. Only users who
+// may open the directory can connect, and nobody can over the network.
+
+// socketFile is the name of the socket in its directory.
+const socketFile = "MEMBERS"
 
 // controlServer serves the socket of one directory.
 type controlServer struct {
@@ -37,7 +40,7 @@ type controlServer struct {
 
 // serveControl serves the socket in dir until Close is called.
 func serveControl(dir string, routes *http.ServeMux) (*controlServer, error) {
-	path := filepath.Join(dir, socket)
+	path := filepath.Join(dir, socketFile)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -68,7 +71,7 @@ func serveControl(dir string, routes *http.ServeMux) (*controlServer, error) {
 // about 100 bytes, so a longer one goes through a short symbolic link, or on Linux through /proc.
 func socketName(dir string) (name string, done func(), err error) {
 	const maxNameBytes = 100
-	if name = filepath.Join(dir, socket); len(name) <= maxNameBytes {
+	if name = filepath.Join(dir, socketFile); len(name) <= maxNameBytes {
 		return name, func() {}, nil
 	}
 	if runtime.GOOS == "linux" {
@@ -76,13 +79,13 @@ func socketName(dir string) (name string, done func(), err error) {
 		if err != nil {
 			return "", nil, err
 		}
-		return fmt.Sprintf("/proc/self/fd/%d/%s", d.Fd(), socket), func() { _ = d.Close() }, nil
+		return fmt.Sprintf("/proc/self/fd/%d/%s", d.Fd(), socketFile), func() { _ = d.Close() }, nil
 	}
 	link := filepath.Join("/tmp", "hquorum-"+rand.Text())
 	if dir, err = filepath.Abs(dir); err == nil {
 		err = os.Symlink(dir, link)
 	}
-	return filepath.Join(link, socket), func() { _ = os.Remove(link) }, err
+	return filepath.Join(link, socketFile), func() { _ = os.Remove(link) }, err
 }
 
 // Close closes the socket and its connections.
@@ -162,8 +165,8 @@ type errorResponse struct {
 	Kind  string `json:"kind"`
 }
 
-// kinds lists the errors that errors.Is still finds on the other side of the socket.
-var kinds = []error{ErrMember, ErrQuorum}
+// errorKinds lists the errors that errors.Is still finds on the other side of the socket.
+var errorKinds = []error{ErrMember, ErrQuorum}
 
 func handleManage(do func(context.Context, *http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -172,21 +175,21 @@ func handleManage(do func(context.Context, *http.Request) (any, error)) http.Han
 		w.Header().Set("Content-Type", "application/json")
 		result, err := do(ctx, r)
 		if err != nil {
-			said := errorResponse{Error: err.Error()}
-			for _, kind := range kinds {
+			response := errorResponse{Error: err.Error()}
+			for _, kind := range errorKinds {
 				if errors.Is(err, kind) {
-					said.Kind = kind.Error()
+					response.Kind = kind.Error()
 				}
 			}
 			w.WriteHeader(http.StatusConflict)
-			result = said
+			result = response
 		}
 		_ = json.NewEncoder(w).Encode(result) // the caller may have gone
 	}
 }
 
-// Manager changes the members of an embedded cluster, through a server that runs
-// on this machine.
+// Manager sends requests to a server on this machine through its socket, for example to change the members of an
+// embedded cluster.
 type Manager struct {
 	http http.Client
 	dir  string
@@ -199,29 +202,29 @@ func Manage(dir string) *Manager {
 	return &Manager{http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, dir}
 }
 
-// Cluster tells who is in the cluster, and how the server that was asked fares.
+// Cluster returns the members of the cluster, and the status of the server that was asked.
 func (m *Manager) Cluster(ctx context.Context) (Cluster, error) {
-	return askFor[Cluster](ctx, m, http.MethodGet, "/members")
+	return sendAndDecode[Cluster](ctx, m, http.MethodGet, "/members")
 }
 
-// Remove takes a member, by name or id, out of the cluster for good.
+// Remove removes a member, given by name or ID, from the cluster for good.
 func (m *Manager) Remove(ctx context.Context, member string) (MemberInfo, error) {
-	return askFor[MemberInfo](ctx, m, http.MethodDelete, "/members/"+url.PathEscape(member))
+	return sendAndDecode[MemberInfo](ctx, m, http.MethodDelete, "/members/"+url.PathEscape(member))
 }
 
-// Read gives what the server's program has for path, see Backend.Handle. It takes as
-// long as ctx lets it, and the caller closes what it returns.
+// Read returns the response of the handler that the server has registered for path with Backend.Handle. Only ctx limits
+// how long it takes. The caller must close the result.
 func (m *Manager) Read(ctx context.Context, path string) (io.ReadCloser, error) {
-	return m.ask(ctx, http.MethodGet, path)
+	return m.send(ctx, http.MethodGet, path)
 }
 
-// Order is Read for what changes something. The order is given up when ctx ends.
+// Order is like Read, for a request that changes something. The request is abandoned when ctx ends.
 func (m *Manager) Order(ctx context.Context, path string) (io.ReadCloser, error) {
-	return m.ask(ctx, http.MethodPost, path)
+	return m.send(ctx, http.MethodPost, path)
 }
 
-// ask sends a request, and returns an answer that is no refusal.
-func (m *Manager) ask(ctx context.Context, method, path string) (io.ReadCloser, error) {
+// send sends a request, and returns the response body, or an error unless the status is 200.
+func (m *Manager) send(ctx context.Context, method, path string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://hquorum"+path, nil)
 	if err != nil {
 		return nil, err
@@ -252,23 +255,23 @@ func (m *Manager) notRunning(err error) error {
 }
 
 func (m *Manager) refusal(resp *http.Response) error {
-	var said errorResponse
-	if err := json.NewDecoder(resp.Body).Decode(&said); err != nil {
+	var response errorResponse
+	if err := json.NewDecoder(resp.Body).Decode(&response); err != nil {
 		return fmt.Errorf("%s: %s", m.dir, resp.Status)
 	}
-	for _, kind := range kinds {
-		if said.Kind == kind.Error() {
-			return fmt.Errorf("%w%s", kind, strings.TrimPrefix(said.Error, said.Kind))
+	for _, kind := range errorKinds {
+		if response.Kind == kind.Error() {
+			return fmt.Errorf("%w%s", kind, strings.TrimPrefix(response.Error, response.Kind))
 		}
 	}
-	return errors.New(said.Error)
+	return errors.New(response.Error)
 }
 
-// askFor decodes the answer to a request that is bounded by manageTimeout.
-func askFor[T any](ctx context.Context, m *Manager, method, path string) (result T, err error) {
+// sendAndDecode decodes the answer to a request that is bounded by manageTimeout.
+func sendAndDecode[T any](ctx context.Context, m *Manager, method, path string) (result T, err error) {
 	ctx, cancel := context.WithTimeout(ctx, manageTimeout+5*time.Second)
 	defer cancel()
-	answer, err := m.ask(ctx, method, path)
+	answer, err := m.send(ctx, method, path)
 	if err != nil {
 		return result, err
 	}
@@ -276,18 +279,17 @@ func askFor[T any](ctx context.Context, m *Manager, method, path string) (result
 	return result, json.NewDecoder(answer).Decode(&result)
 }
 
-// The errors of Manager, as errors.Is finds them.
+// The errors of Manager, for use with errors.Is.
 var (
-	// ErrNotRunning: no server has the data directory open, or it is another
-	// user's.
+	// ErrNotRunning means that no server has the data directory open, or that it belongs to another user.
 	ErrNotRunning = fault.ErrNotRunning
-	// ErrMember: no member is called so, or what was asked does not go with it.
+	// ErrMember means that no member has that name, or that the request does not apply to that member.
 	ErrMember = fault.ErrMember
-	// ErrQuorum: the cluster could lose its majority by it, or has none.
+	// ErrQuorum means that the cluster has no majority, or could lose it through the request.
 	ErrQuorum = fault.ErrQuorum
 )
 
-// Cluster is what a member of an embedded cluster tells of it.
+// Cluster describes an embedded cluster, as one of its members reports it.
 type Cluster struct {
 	ID       string       `json:"id"` // of the cluster, in hex as etcd shows it
 	Members  []MemberInfo `json:"members"`
@@ -306,12 +308,12 @@ type MemberInfo struct {
 	Learner  bool     `json:"learner"` // it does not vote yet
 	Leader   bool     `json:"leader"`
 	Self     bool     `json:"self"`              // the one that was asked
-	Answers  bool     `json:"answers"`           // at its peer port, or it is the one that was asked
+	Answers  bool     `json:"answers"`           // it responds at its peer port, or it is Self
 	Version  string   `json:"version,omitempty"` // of etcd, if it answers
 	Problem  string   `json:"problem,omitempty"` // why it does not count as answering
 }
 
-// Database is the file of an embedded etcd, in bytes.
+// Database holds the sizes of an embedded etcd's database file, in bytes.
 type Database struct {
 	Size  int64 `json:"size"`
 	InUse int64 `json:"inUse"`

@@ -18,8 +18,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/porttest"
 )
 
-// TestPeerFiles: etcd would read these in part, and trust fewer than are named.
-func TestPeerFiles(t *testing.T) {
+// etcd would read only part of such a file, and trust fewer certificates than it lists.
+func TestGluedCertificatesAreRefused(t *testing.T) {
 	ca := certstest.NewAuthority(t, "ca").PEM()
 	glued := bytes.TrimSpace(bytes.Repeat(ca, 2))
 	glued = bytes.ReplaceAll(glued, []byte("-----\n-----"), []byte("----------"))
@@ -33,9 +33,9 @@ func TestPeerFiles(t *testing.T) {
 	}
 }
 
-// TestClusterTLS: members that know each other's certificates form a cluster, and
-// nobody else is heard. (CVE-2018-8012: anybody could join ZooKeeper's quorum, and
-// write; TestExternalTLS and TestExternalRole are of an etcd of its own.)
+// TestClusterTLS checks that members that trust each other's certificates form a cluster, and refuse all others. In
+// CVE-2018-8012, anybody could join ZooKeeper's quorum and write. TestExternalTLS and TestExternalRole cover an
+// external etcd.
 func TestClusterTLS(t *testing.T) {
 	// etcd's own certificates use P-521, whose handshakes take too long under the race detector.
 	dir, authority := t.TempDir(), certstest.NewAuthority(t, "ca")
@@ -80,8 +80,7 @@ func TestClusterTLS(t *testing.T) {
 	}
 }
 
-// TestCheckEmbedded: what is said of a directory, while a server runs on it and
-// while none does.
+// TestCheckEmbedded checks what Check reports about a directory, with and without a server running in it.
 func TestCheckEmbedded(t *testing.T) {
 	c := EmbeddedConfig{Dir: filepath.Join(t.TempDir(), "made", "later"), UnsafeNoSync: true, Log: zerolog.Nop()}
 	subjects := func(r Report, err error) (all string) {

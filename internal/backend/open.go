@@ -26,9 +26,9 @@ func Open(ctx context.Context, o Options) (*Backend, error) {
 // without writing anything and without a connection.
 func (o Options) Verify() error {
 	if len(o.External.Endpoints) > 0 {
-		return o.External.remote().ReadFiles()
+		return o.External.clientConfig().ReadFiles()
 	}
-	c := o.Embedded.life()
+	c := o.Embedded.memberConfig()
 	if err := c.Dir.Suits(); err != nil || c.Member.Alone() {
 		return err
 	}

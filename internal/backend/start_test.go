@@ -16,20 +16,29 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 )
 
-// TestDamaged checks that damaged data gives a one-line error with advice instead of a panic.
-func TestDamaged(t *testing.T) {
+// TestDamagedDataGivesAdviceInsteadOfAPanic checks that damaged data gives a one-line error with advice instead of a
+// panic.
+func TestDamagedDataGivesAdviceInsteadOfAPanic(t *testing.T) {
 	for name, damage := range map[string]func(dir string) error{
-		"database is no database": func(dir string) error { return overwrite(filepath.Join(dir, "snap", "db"), 0, 1<<15) },
+		"database is no database": func(dir string) error {
+			return overwrite(filepath.Join(dir, "snap", "db"), 0, 1<<15)
+		},
 		"pages are overwritten": func(dir string) error {
 			return overwrite(filepath.Join(dir, "snap", "db"), 2*int64(os.Getpagesize()), 1<<20)
 		},
 		"a key is overwritten": func(dir string) error {
-			name, key := filepath.Join(dir, "snap", "db"), []byte("\x00\x00\x00\x00\x00\x00\x00\x02_\x00\x00\x00\x00\x00\x00\x00\x00") // of revision 2
+			name := filepath.Join(dir, "snap", "db")
+			key := []byte("\x00\x00\x00\x00\x00\x00\x00\x02_\x00\x00\x00\x00\x00\x00\x00\x00") // of revision 2
 			text, err := os.ReadFile(name)
-			return errors.Join(err, os.WriteFile(name, bytes.ReplaceAll(text, key, bytes.Repeat([]byte("?"), len(key))), 0o600))
+			text = bytes.ReplaceAll(text, key, bytes.Repeat([]byte("?"), len(key)))
+			return errors.Join(err, os.WriteFile(name, text, 0o600))
 		},
-		"database was cut short": func(dir string) error { return os.Truncate(filepath.Join(dir, "snap", "db"), 1<<14) },
-		"log is overwritten":     func(dir string) error { return overwrite(filepath.Join(dir, "wal", firstLog), 64, 1<<12) },
+		"database was cut short": func(dir string) error {
+			return os.Truncate(filepath.Join(dir, "snap", "db"), 1<<14)
+		},
+		"log is overwritten": func(dir string) error {
+			return overwrite(filepath.Join(dir, "wal", firstLog), 64, 1<<12)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop()}
@@ -57,16 +66,18 @@ func TestDamaged(t *testing.T) {
 				b.Close()
 			}
 			for _, err := range []error{err, Survive(t.Context(), c)} {
-				if !errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "snapshot restore") || strings.Contains(err.Error(), "\n") {
-					t.Errorf("%v", err)
+				if !errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "snapshot restore") ||
+					strings.Contains(err.Error(), "\n") {
+					t.Errorf("got %v; want ErrDir, with advice in one line", err)
 				}
 			}
 		})
 	}
 }
 
-// TestEmptyDatabase covers the empty file that an interrupted first start leaves, for example on a full disk.
-func TestEmptyDatabase(t *testing.T) {
+// TestEmptyDatabaseFileDoesNotPreventAStart covers the empty file that an interrupted first start leaves, for example
+// on a full disk.
+func TestEmptyDatabaseFileDoesNotPreventAStart(t *testing.T) {
 	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop()}
 	snap := filepath.Join(c.Dir, "etcd", "member", "snap")
 	if err := errors.Join(os.MkdirAll(snap, 0o700), os.WriteFile(filepath.Join(snap, "db"), nil, 0o600)); err != nil {
@@ -81,23 +92,24 @@ func TestEmptyDatabase(t *testing.T) {
 	}
 }
 
-// TestPortRefused checks that an unusable port is not blamed on the data.
-func TestPortRefused(t *testing.T) {
+// TestUnusablePortIsNotBlamedOnTheData checks that an unusable port is not blamed on the data.
+func TestUnusablePortIsNotBlamedOnTheData(t *testing.T) {
 	c := EmbeddedConfig{Dir: t.TempDir(), Log: zerolog.Nop(), Member: peers.Options{
 		List: []string{"127.0.0.1"}, Listen: "https://127.0.0.1:99999",
 		SecretFile: certstest.Write(t, t.TempDir(), "secret", peers.NewSecret()),
 	}}
-	if _, err := Embedded(t.Context(), c); err == nil || errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "99999") {
-		t.Errorf("%v", err)
+	_, err := Embedded(t.Context(), c)
+	if err == nil || errors.Is(err, ErrDir) || !strings.Contains(err.Error(), "99999") {
+		t.Errorf("got %v; want an error about the port, and not ErrDir", err)
 	}
 }
 
-// TestRequireData checks that a directory without data is refused, and is not created.
-func TestRequireData(t *testing.T) {
+// TestRequireDataRefusesAMissingDirectory checks that a directory without data is refused, and is not created.
+func TestRequireDataRefusesAMissingDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	c := EmbeddedConfig{Dir: dir, RequireData: true, Log: zerolog.Nop()}
 	if _, err := Embedded(t.Context(), c); !errors.Is(err, ErrDir) || !strings.Contains(err.Error(), dir) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v; want ErrDir, with the directory", err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it was made: %v", err)
@@ -115,11 +127,11 @@ func overwrite(name string, at int64, n int) error {
 	return errors.Join(err, file.Close())
 }
 
-// TestEtcdGone checks that a directory that has lost only etcd/ does not become an empty quorum, unless the caller
-// brings data, or other members may have it.
-func TestEtcdGone(t *testing.T) {
+// TestDirectoryThatLostItsEtcdIsRefused checks that a directory that has lost only etcd/ does not become an empty
+// quorum, unless the caller brings data, or other members may have it.
+func TestDirectoryThatLostItsEtcdIsRefused(t *testing.T) {
 	for _, trace := range []string{"ZXID", "journal/0", "history/version-2/log.1"} {
-		s := stopped{t, t.TempDir()}
+		s := stoppedEtcd{t, t.TempDir()}
 		name := filepath.Join(s.dir, trace)
 		s.must(errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, nil, 0o600)))
 		_, err := Embedded(t.Context(), EmbeddedConfig{Dir: s.dir})
@@ -131,18 +143,18 @@ func TestEtcdGone(t *testing.T) {
 		}
 		member := peers.Options{List: []string{"a", "b"}}
 		for _, c := range []EmbeddedConfig{{Dir: s.dir, Replace: true}, {Dir: s.dir, Member: member}} {
-			if err := c.life().Dir.Suits(); err != nil {
+			if err := c.memberConfig().Dir.Suits(); err != nil {
 				t.Errorf("with %s and %+v: got %v; want no error", trace, c, err)
 			}
 		}
 	}
 }
 
-// TestDamagedJournal checks that CheckData reads the journal that etcd names. A start must leave damaged files
-// unchanged, and blank them only when a new journal begins.
-func TestDamagedJournal(t *testing.T) {
+// TestDamagedJournalIsKeptUntilANewOneBegins checks that CheckData reads the journal that etcd names. A start must
+// leave damaged files unchanged, and blank them only when a new journal begins.
+func TestDamagedJournalIsKeptUntilANewOneBegins(t *testing.T) {
 	t.Parallel()
-	s := stopped{t, t.TempDir()}
+	s := stoppedEtcd{t, t.TempDir()}
 	c := EmbeddedConfig{Dir: s.dir, Journal: t.TempDir(), UnsafeNoSync: true, Log: zerolog.Nop()}
 	useJournal := func() {
 		t.Helper()

@@ -26,7 +26,7 @@ import (
 	"github.com/hquorum/hquorum/shim/store/etcd"
 )
 
-// No checksum covers this key, so only the other members can tell that it is wrong.
+// No checksum covers this key, so only the other members can detect that it is wrong.
 func TestMemberThatDiffersDoesNotStart(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start("n1", "n2", "n3")
@@ -89,7 +89,7 @@ func trioBeforeCopy(t *testing.T) *trio {
 }
 
 // n1 and n3 differ. Whichever of them n2 copies, the other one must not count as damaged.
-func TestCopyIsNoSecondWitness(t *testing.T) {
+func TestCopyIsNoSecondVoter(t *testing.T) {
 	c := trioBeforeCopy(t)
 	c.flipBalance("n3")
 	c.start("n3")
@@ -104,7 +104,7 @@ func TestCopyIsNoSecondWitness(t *testing.T) {
 	}
 }
 
-func TestConfirmedCopyIsAWitness(t *testing.T) {
+func TestConfirmedCopyIsAVoter(t *testing.T) {
 	c := trioBeforeCopy(t)
 	c.start("n2")
 	c.await("n2", "confirmed", func(Cluster) bool {

@@ -19,6 +19,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file supplies crash detection with its knowledge of HBase: which process owns an ephemeral znode, which cluster
+// it belongs to, and when a region server last reported to the active master.
+
 // ProcessPort returns the host:port of the server that owns an ephemeral znode, or "" if it is unknown. The server
 // may belong to HBase or to another program.
 func ProcessPort(path znode.Path, data []byte) string {
@@ -129,7 +132,7 @@ func lastReports(ctx context.Context, direct hbaserpc.Options, master, address s
 	return all, nil
 }
 
-// sharingWindow is for how long after its start a call also answers other questions, so that a dead rack costs the
+// sharingWindow is for how long after its start a call also answers other requests, so that a dead rack costs the
 // master one call. It must be less than the 0.3 s that crash detection adds to the interval of the reports.
 const sharingWindow = 100 * time.Millisecond
 

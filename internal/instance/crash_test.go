@@ -20,8 +20,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestProcessPort(t *testing.T) {
-	master := payload.Encode("master", payload.Master{Server: payload.ServerName{Host: "m1.example", Port: 16000, StartCode: 1}})
+func TestProcessPortIsKnownForMastersAndRegionServers(t *testing.T) {
+	master := payload.Encode("master", payload.Master{
+		Server: payload.ServerName{Host: "m1.example", Port: 16000, StartCode: 1},
+	})
 	for _, c := range []struct {
 		path znode.Path
 		data []byte
@@ -42,7 +44,7 @@ func TestProcessPort(t *testing.T) {
 }
 
 // LastReport asks the active master of the region server's own cluster, at the address that crash detection reached.
-func TestLastReport(t *testing.T) {
+func TestLastReportAsksTheClustersActiveMaster(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -141,8 +143,8 @@ func acceptLogin(l net.Listener, server *sasl.Server) bool {
 	}
 }
 
-// Questions at one moment cost each master one call. A later question gets a fresh answer.
-func TestSharedCalls(t *testing.T) {
+// Simultaneous requests cost each master one call. A later request gets a fresh response.
+func TestSharedCallsCostEachMasterOneCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var shared sharedCalls
 		calls := 0

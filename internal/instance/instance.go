@@ -1,5 +1,5 @@
 // Package instance assembles one server of the quorum from its parts: the backend that runs or reaches etcd, the
-// store with hquorum's keys, and the shim that speaks ZooKeeper's protocol.
+// store with hquorum's keys, and the zkserver.Server that speaks ZooKeeper's protocol.
 package instance
 
 import (
@@ -21,7 +21,7 @@ type Options struct {
 	Prefix  string // of all keys
 	ID      string // identifies this process; unique among the store's users
 
-	// Configure returns the shim's configuration. Open calls it once the backend is open; nil means the defaults.
+	// Configure returns the server's configuration. Open calls it once the backend is open; nil means the defaults.
 	// Open fills in Trouble, Warnings, Flush, Verify, Journal and FormerRunning if they are unset.
 	Configure func(*Instance) (zkserver.Config, error)
 	// Prepare, if set, puts a tree into the store, or waits for another server to do so. Open calls it before it
@@ -46,7 +46,8 @@ func Open(ctx context.Context, o Options) (*Instance, error) {
 	return Over(ctx, b, o)
 }
 
-// Over is Open for a backend that is open already. The Instance closes it, and so does an error.
+// Over is like Open for a backend that is already open. The Instance takes ownership of b, and Over closes b on
+// failure.
 func Over(ctx context.Context, b *backend.Backend, o Options) (*Instance, error) {
 	s := &Instance{Backend: b}
 	if err := s.open(ctx, o); err != nil {
@@ -97,7 +98,7 @@ func (s *Instance) open(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// start creates the shim. It gives up as soon as an embedded etcd stops.
+// start creates the zkserver.Server. It gives up as soon as an embedded etcd stops.
 func (s *Instance) start(ctx context.Context, c zkserver.Config) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -128,7 +129,7 @@ func (s *Instance) flushTime() time.Duration {
 	return 0
 }
 
-// Close closes the shim, the store, and then the backend.
+// Close closes the server, the store, and then the backend.
 func (s *Instance) Close() error {
 	var users []func() error
 	if s.Server != nil {
@@ -144,7 +145,7 @@ func (s *Instance) Close() error {
 func (s *Instance) Replaced() bool { return errors.Is(s.Backend.Trouble(), fault.ErrReplaced) }
 
 // AwaitEnd returns why the server needs a restart, as soon as it does. It returns nil when ctx ends. An outage that
-// can pass by itself is no such reason.
+// can end by itself does not count.
 func (s *Instance) AwaitEnd(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
