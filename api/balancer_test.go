@@ -13,7 +13,7 @@ import (
 	front "github.com/hquorum/hquorum/lookout"
 )
 
-// sized is a lookout.Census that knows only how many members there are.
+// sized is a monitor.PeerStatus that knows only how many members there are.
 type sized struct {
 	monitor.PeerStatus
 	members int

@@ -39,7 +39,7 @@ func middleware(next http.Handler) http.Handler {
 		}
 		b := &buffer{ResponseWriter: w}
 		next.ServeHTTP(b, r)
-		if !b.through {
+		if !b.streaming {
 			b.send(r, seed)
 		}
 	}))
@@ -48,9 +48,9 @@ func middleware(next http.Handler) http.Handler {
 // buffer holds a response until it is complete. An event stream passes through unbuffered.
 type buffer struct {
 	http.ResponseWriter
-	status  int
-	body    bytes.Buffer
-	through bool
+	status    int
+	body      bytes.Buffer
+	streaming bool
 }
 
 // Unwrap is for http.ResponseController.
@@ -62,7 +62,7 @@ func (b *buffer) WriteHeader(status int) {
 	}
 	b.status = status
 	if strings.HasPrefix(b.Header().Get("Content-Type"), eventStream) {
-		b.through = true
+		b.streaming = true
 		b.ResponseWriter.WriteHeader(status)
 	}
 }
@@ -71,7 +71,7 @@ func (b *buffer) Write(p []byte) (int, error) {
 	if b.status == 0 {
 		b.WriteHeader(http.StatusOK)
 	}
-	if b.through {
+	if b.streaming {
 		return b.ResponseWriter.Write(p)
 	}
 	return b.body.Write(p)

@@ -18,11 +18,14 @@ import (
 	"github.com/hquorum/hquorum/internal/web/params"
 )
 
+// This file registers the routes about the quorum as a whole: its state, members, sessions, watches and znodes.
+
 // state registers the quorum's routes that are answered from memory.
 func (s *service) state(api huma.API) {
-	get(api, "/v1/state", tagQuorum, "The state of the connection to the quorum", func(context.Context, *struct{}) (*State, error) {
-		return s.now(), nil
-	})
+	get(api, "/v1/state", tagQuorum, "The state of the connection to the quorum",
+		func(context.Context, *struct{}) (*State, error) {
+			return s.currentState(), nil
+		})
 	get(api, "/v1/rules", tagQuorum, "The doctor's checks", func(context.Context, *struct{}) (*Rules, error) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
@@ -36,7 +39,7 @@ func (s *service) state(api huma.API) {
 		})
 }
 
-func (s *service) now() *State {
+func (s *service) currentState() *State {
 	last := s.l.Model().LastEvent() // read first, so that the views are at least as new
 	state := &State{State: s.l.State(), LastEvent: last}
 	if o, seen := s.l.Model().Observed(); seen {
@@ -45,20 +48,21 @@ func (s *service) now() *State {
 	return state
 }
 
-// someSessions holds the parameters of /v1/sessions.
-type someSessions struct {
+// sessionsInput holds the parameters of /v1/sessions.
+type sessionsInput struct {
 	Role hbasemodel.Role `query:"role" enum:"master,backup-master,region-server,tool,client" doc:"only these"`
 }
 
-// asking is an API whose routes ask the quorum.
-type asking struct {
+// quorumAPI is the huma.API for routes that have to query the quorum.
+type quorumAPI struct {
 	huma.API
-	// past means that an answer may have to read files, which takes as long as the client waits.
+	// past means that a response may have to be read from files. That has no timeout, other than that of the client.
 	past bool
 }
 
-// askQuorum is like get, for a route that has to ask the quorum. It allows a live one requestTimeout for that.
-func askQuorum[I, A any](api asking, path, tag, summary string, answer func(context.Context, *I) (*A, error)) {
+// askQuorum is like get, for a route that has to query the quorum. For a live quorum, the query may take
+// requestTimeout.
+func askQuorum[I, A any](api quorumAPI, path, tag, summary string, answer func(context.Context, *I) (*A, error)) {
 	get(api, path, tag, summary, func(ctx context.Context, in *I) (*A, error) {
 		if !api.past {
 			var cancel context.CancelFunc
@@ -70,75 +74,86 @@ func askQuorum[I, A any](api asking, path, tag, summary string, answer func(cont
 	})
 }
 
-// questions registers the routes that have to ask the quorum.
-func (s *service) questions(api asking) {
-	askQuorum(api, "/v1/about", tagQuorum, "The quorum: its kind, version, servers and limits", func(ctx context.Context, _ *struct{}) (*About, error) {
-		about, err := s.l.About(ctx)
-		return &About{s.l.State(), about}, err
-	})
-	askQuorum(api, "/v1/sessions", tagQuorum, "The sessions of the quorum's clients, with their roles in HBase", func(ctx context.Context, in *someSessions) (*Sessions, error) {
-		sessions, err := s.l.Sessions(ctx)
-		if err != nil {
-			return nil, err
-		}
-		answer := *sessions // a copy, because the rows may be shared
-		if in.Role != "" {
-			answer.Rows = []*hbasemodel.Session{}
-			for _, row := range sessions.Rows {
-				if row.Role == in.Role {
-					answer.Rows = append(answer.Rows, row)
+// quorumRoutes registers the routes that have to ask the quorum.
+func (s *service) quorumRoutes(api quorumAPI) {
+	askQuorum(api, "/v1/about", tagQuorum, "The quorum: its kind, version, servers and limits",
+		func(ctx context.Context, _ *struct{}) (*About, error) {
+			about, err := s.l.About(ctx)
+			return &About{s.l.State(), about}, err
+		})
+	askQuorum(api, "/v1/sessions", tagQuorum, "The sessions of the quorum's clients, with their roles in HBase",
+		func(ctx context.Context, in *sessionsInput) (*Sessions, error) {
+			sessions, err := s.l.Sessions(ctx)
+			if err != nil {
+				return nil, err
+			}
+			answer := *sessions // a copy, because the rows may be shared
+			if in.Role != "" {
+				answer.Rows = []*hbasemodel.Session{}
+				for _, row := range sessions.Rows {
+					if row.Role == in.Role {
+						answer.Rows = append(answer.Rows, row)
+					}
 				}
 			}
-		}
-		return &Sessions{s.l.State(), &answer}, nil
-	})
-	askQuorum(api, "/v1/watches", tagQuorum, "The watches, by znode and by session", func(ctx context.Context, _ *struct{}) (*Watches, error) {
-		watches, err := s.l.Watches(ctx)
-		return &Watches{s.l.State(), watches}, err
-	})
+			return &Sessions{s.l.State(), &answer}, nil
+		})
+	askQuorum(api, "/v1/watches", tagQuorum, "The watches, by znode and by session",
+		func(ctx context.Context, _ *struct{}) (*Watches, error) {
+			watches, err := s.l.Watches(ctx)
+			return &Watches{s.l.State(), watches}, err
+		})
 	get(api, "/v1/watchers", tagQuorum, "Which session watches which path", s.watchers)
-	askQuorum(api, "/v1/traffic", tagQuorum, "Unusual behaviour of clients", func(ctx context.Context, _ *struct{}) (*Traffic, error) {
-		traffic, err := s.l.Traffic(ctx)
-		return &Traffic{s.l.State(), traffic}, err
-	})
-	askQuorum(api, "/v1/others", tagQuorum, "The other applications that keep data in the quorum", func(ctx context.Context, _ *struct{}) (*Others, error) {
-		others, err := s.l.Others(ctx)
-		return &Others{s.l.State(), others}, err
-	})
-	askQuorum(api, "/v1/znode", tagZnodes, "A znode, decoded; secrets are not shown", func(ctx context.Context, in *atPath) (*monitor.Znode, error) {
-		return s.l.Znode(ctx, in.Path)
-	})
-	get(api, "/v1/history", tagZnodes, "What was changed at a znode, or below it", func(ctx context.Context, in *someHistory) (*History, error) {
-		if in.Since.IsZero() {
-			in.Since = s.l.Now().AddDate(0, 0, -1)
-		}
-		if err := s.before("since", in.Since.Add(-maxClockSkew)); err != nil {
-			return nil, err
-		}
-		h, err := s.l.History(ctx, sourceapi.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
-		return &History{s.l.State(), h}, asked(err)
-	})
-	get(api, "/v1/diff", tagQuorum, "What has changed since a given time", func(ctx context.Context, in *someDifference) (*Difference, error) {
-		if err := s.before("from", in.From); err != nil {
-			return nil, err
-		}
-		d, err := s.l.Difference(ctx, in.From)
-		if err == nil && in.Cluster != "" {
-			d.Rows = slices.DeleteFunc(d.Rows, func(h apitypes.DescribedEvent) bool { return h.Cluster != in.Cluster })
-		}
-		return &Difference{s.l.State(), d}, asked(err)
-	})
-	askQuorum(api, "/v1/tree", tagZnodes, "A znode and what is below it", func(ctx context.Context, in *someTree) (*Tree, error) {
-		t := &Tree{State: s.l.State(), Rows: []Branch{}}
-		return t, walk(ctx, monitor.Znodes(s.l), t, in, in.Path, 0)
-	})
+	askQuorum(api, "/v1/traffic", tagQuorum, "Unusual behaviour of clients",
+		func(ctx context.Context, _ *struct{}) (*Traffic, error) {
+			traffic, err := s.l.Traffic(ctx)
+			return &Traffic{s.l.State(), traffic}, err
+		})
+	askQuorum(api, "/v1/others", tagQuorum, "The other applications that keep data in the quorum",
+		func(ctx context.Context, _ *struct{}) (*Others, error) {
+			others, err := s.l.Others(ctx)
+			return &Others{s.l.State(), others}, err
+		})
+	askQuorum(api, "/v1/znode", tagZnodes, "A znode, decoded; secrets are not shown",
+		func(ctx context.Context, in *znodeInput) (*monitor.Znode, error) {
+			return s.l.Znode(ctx, in.Path)
+		})
+	get(api, "/v1/history", tagZnodes, "What was changed at a znode, or below it",
+		func(ctx context.Context, in *historyInput) (*History, error) {
+			if in.Since.IsZero() {
+				in.Since = s.l.Now().AddDate(0, 0, -1)
+			}
+			if err := s.checkNotLater("since", in.Since.Add(-maxClockSkew)); err != nil {
+				return nil, err
+			}
+			h, err := s.l.History(ctx, sourceapi.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
+			return &History{s.l.State(), h}, asked(err)
+		})
+	get(api, "/v1/diff", tagQuorum, "What has changed since a given time",
+		func(ctx context.Context, in *differenceInput) (*Difference, error) {
+			if err := s.checkNotLater("from", in.From); err != nil {
+				return nil, err
+			}
+			d, err := s.l.Difference(ctx, in.From)
+			if err == nil && in.Cluster != "" {
+				d.Rows = slices.DeleteFunc(d.Rows, func(h apitypes.DescribedEvent) bool {
+					return h.Cluster != in.Cluster
+				})
+			}
+			return &Difference{s.l.State(), d}, asked(err)
+		})
+	askQuorum(api, "/v1/tree", tagZnodes, "A znode and what is below it",
+		func(ctx context.Context, in *treeInput) (*Tree, error) {
+			t := &Tree{State: s.l.State(), Rows: []Branch{}}
+			return t, walk(ctx, monitor.Znodes(s.l), t, in, in.Path, 0)
+		})
 }
 
 // maxClockSkew is how far a client's clock may be ahead of the server's.
 const maxClockSkew = 10 * time.Second
 
-// before returns an error for the parameter name if at is later than the moment that is shown.
-func (s *service) before(name string, at time.Time) error {
+// checkNotLater returns an error for the parameter name if at is later than the moment that is shown.
+func (s *service) checkNotLater(name string, at time.Time) error {
 	now := s.l.Now()
 	if !at.After(now) {
 		return nil
@@ -146,27 +161,27 @@ func (s *service) before(name string, at time.Time) error {
 	return huma.Error422UnprocessableEntity(name + " is later than the moment that is shown, " + now.UTC().Format(time.RFC3339))
 }
 
-// someHistory holds the parameters of /v1/history.
-type someHistory struct {
+// historyInput holds the parameters of /v1/history.
+type historyInput struct {
 	Path  string    `query:"path" default:"/" maxLength:"8192" doc:"the znode, from the root"`
 	Below bool      `query:"below" doc:"those below it too"`
 	Since time.Time `query:"since" doc:"the start; default: 24 hours before"`
 	Limit int       `query:"limit" default:"1000" minimum:"1" maximum:"100000" doc:"the maximum number of changes; the latest are returned"`
 }
 
-// someDifference holds the parameters of /v1/diff.
-type someDifference struct {
+// differenceInput holds the parameters of /v1/diff.
+type differenceInput struct {
 	From    time.Time `query:"from" required:"true" doc:"the moment to compare with"`
 	Cluster string    `query:"cluster" maxLength:"8192" doc:"only what is below this parent" example:"/hbase"`
 }
 
-// atPath names a znode.
-type atPath struct {
+// znodeInput names a znode.
+type znodeInput struct {
 	Path string `query:"path" required:"true" maxLength:"8192" doc:"the znode, from the root" example:"/hbase/master"`
 }
 
-// someTree holds the parameters of /v1/tree.
-type someTree struct {
+// treeInput holds the parameters of /v1/tree.
+type treeInput struct {
 	Path  string `query:"path" default:"/" maxLength:"8192" doc:"where to begin"`
 	Depth int    `query:"depth" default:"1" minimum:"0" maximum:"64" doc:"how deep to go below it"`
 	Limit int    `query:"limit" default:"1000" minimum:"1" maximum:"10000" doc:"the maximum number of znodes"`
@@ -174,7 +189,7 @@ type someTree struct {
 
 // walk adds the znode at a path and its descendants. It skips a descendant that has just been deleted, and lists only
 // the path of one that may not be read.
-func walk(ctx context.Context, read monitor.ZnodeFunc, t *Tree, in *someTree, at string, depth int) error {
+func walk(ctx context.Context, read monitor.ZnodeFunc, t *Tree, in *treeInput, at string, depth int) error {
 	if len(t.Rows) == in.Limit {
 		t.Cut = true
 		return nil
@@ -212,8 +227,8 @@ func branch(z *monitor.Znode, depth int) Branch {
 	return b
 }
 
-// someWatchers holds the parameters of /v1/watchers.
-type someWatchers struct {
+// watchersInput holds the parameters of /v1/watchers.
+type watchersInput struct {
 	Session string `query:"session" doc:"only the watches of this session" example:"0x100000a5"`
 	Path    string `query:"path" maxLength:"8192" doc:"only the watches at this path, and the recursive ones above it"`
 	After   string `query:"after" doc:"only rows after this one: next of the previous page"`
@@ -226,7 +241,7 @@ type watchers struct {
 	*monitor.Watchers
 }
 
-func (s *service) watchers(ctx context.Context, in *someWatchers) (*watchers, error) {
+func (s *service) watchers(ctx context.Context, in *watchersInput) (*watchers, error) {
 	f := hbasemodel.WatchFilter{Path: in.Path}
 	if in.Session != "" {
 		f.Sessions = make([]hbasemodel.SessionID, 1)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
@@ -52,15 +52,15 @@ type ClusterStatus struct {
 	MasterTroubles map[string]string `json:"masterTroubles,omitempty" doc:"why a master does not answer, by full name"`
 }
 
-type someClusters struct {
+type statusInput struct {
 	Parent string `query:"parent" doc:"only the cluster or job with this parent znode, such as /hbase"`
 }
 
 // status registers /v1/status.
-func (s *service) status(api asking) {
+func (s *service) status(api quorumAPI) {
 	const summary = "The quorum and its clusters at a glance"
-	askQuorum(api, "/v1/status", tagQuorum, summary, func(ctx context.Context, in *someClusters) (*Status, error) {
-		answer := &Status{State: *s.now(), Members: s.l.Members(), Clusters: []ClusterStatus{}}
+	askQuorum(api, "/v1/status", tagQuorum, summary, func(ctx context.Context, in *statusInput) (*Status, error) {
+		answer := &Status{State: *s.currentState(), Members: s.l.Members(), Clusters: []ClusterStatus{}}
 		answer.AbsentMembers = s.l.ForgottenMembers(answer.Members)
 		switch about, err := s.l.About(ctx); {
 		case err == nil:

@@ -8,7 +8,7 @@ import (
 	front "github.com/hquorum/hquorum/lookout"
 )
 
-func TestStatus(t *testing.T) {
+func TestStatusKeepsTheClustersWhileTheQuorumIsAway(t *testing.T) {
 	q := furnished()
 	l := watched(t, q)
 	h := Handler((*front.Lookout)(l), Options{})

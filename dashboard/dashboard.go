@@ -5,8 +5,8 @@
 //	mux.Handle("/hq/", http.StripPrefix("/hq", dashboard.Handler(l, dashboard.Options{})))
 //
 // All links are relative, so any prefix works. The pages only read, and load nothing from other sites. They work
-// without JavaScript. With it, up to 128 open pages are updated by server-sent events. While the quorum is away, they
-// show what was seen last, and say so.
+// without JavaScript. With it, up to 128 open pages are updated by server-sent events. While the quorum is unreachable,
+// they show its last known state, with a notice.
 package dashboard
 
 import (

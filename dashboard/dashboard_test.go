@@ -46,7 +46,7 @@ func startHBase(t *testing.T) *zksource.Source {
 	return must(zksource.New(zksource.Options{Servers: hbase.Quorum()}))
 }
 
-// run runs l until stop is called or the test ends, and waits for its first look.
+// run runs l until stop is called or the test ends, and waits for its first load of the tree.
 func run(t *testing.T, l *lookout.Lookout) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -81,7 +81,7 @@ func TestRegionsAreShownWhileTheLookoutRuns(t *testing.T) {
 	}
 }
 
-// The quorum allows no word that shows addresses, as by default.
+// The quorum allows no four-letter word that shows addresses, as by default.
 func TestChecksKnowWhereServersConnectFrom(t *testing.T) {
 	l := lookout.New(lookout.Options{Quorum: startHBase(t)})
 	run(t, l)
@@ -156,7 +156,7 @@ func TestNoPageAdvisesAFlag(t *testing.T) {
 
 func expectNoFlags(t *testing.T, site http.Handler) {
 	t.Helper()
-	command := regexp.MustCompile("(<code>|`)hquorum [^<`]*") // whoever has hquorum can run it
+	command := regexp.MustCompile("(<code>|`)hquorum [^<`]*") // anyone with the binary can run it
 	flag := regexp.MustCompile(`[ (>"]--[a-z].{0,60}`)
 	const cluster = "/v1/clusters/hbase"
 	for _, target := range []string{

@@ -24,7 +24,7 @@ type DescribedEvent struct {
 	By string `json:"by,omitempty"`
 	// Heard is the last sign of life of a server that left. It is the time to look for in the server's log.
 	Heard time.Time `json:"heard,omitzero"`
-	// Over is when an anomaly was resolved. It is zero while the anomaly lasts.
+	// Over is when a finding was resolved. It is zero while the finding lasts.
 	Over time.Time `json:"over,omitzero"`
 	// Readiness says when a master that became active was ready. Only an Incident sets it, and only if it is known.
 	Readiness *hbasemodel.Readiness `json:"readiness,omitempty" doc:"when a master that became active was ready"`
@@ -97,7 +97,7 @@ const (
 	TopicQuorum      Topic = "quorum"
 )
 
-// Tone says whether an event is good news.
+// Tone classifies an event as good, bad or neutral.
 type Tone string
 
 // The tones.

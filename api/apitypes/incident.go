@@ -19,7 +19,7 @@ type Incident struct {
 	Overview string `json:"overview,omitempty" doc:"the period in one line"`
 	// Verdict is the cluster's state at To.
 	Verdict doctor.Verdict `json:"verdict" doc:"the state at the end"`
-	// Severity is that of the worst that happened, even if it is over. It is empty if nothing bad happened.
+	// Severity is the highest severity in the period, even if that event is over. It is empty if nothing bad happened.
 	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning" doc:"of the worst that happened"`
 	// Verdicts cover the time from From to To.
 	Verdicts []Period `json:"verdicts,omitempty" doc:"the verdict over time"`
@@ -30,7 +30,7 @@ type Incident struct {
 	Routine []Entry  `json:"routine,omitempty" doc:"routine work"`
 	// Omitted counts the rows that did not fit into Unusual and Routine.
 	Omitted int `json:"omitted,omitempty" doc:"rows for which unusual and routine have no room"`
-	// Rows are in chronological order. They include anomalies that began before From.
+	// Rows are in chronological order. They include findings that began before From.
 	Rows []DescribedEvent `json:"rows"`
 	// Members are the events of the quorum itself, which have no Rows.
 	Members []Entry `json:"members,omitempty" doc:"the events of the quorum's own servers"`
@@ -54,7 +54,7 @@ type Entry struct {
 	Time time.Time `json:"time"`
 	Tone Tone      `json:"tone" enum:"good,bad,plain"`
 	Text string    `json:"text"`
-	// Severity is set if the entry is a problem that the doctor found.
+	// Severity is set if the entry is a finding of the doctor.
 	Severity doctor.Severity `json:"severity,omitempty" enum:"critical,warning"`
 	// Details are further lines.
 	Details []string `json:"details,omitempty"`
@@ -64,7 +64,8 @@ type Entry struct {
 	Told bool `json:"told,omitempty" doc:"its outage's text or details already say this"`
 }
 
-// Outage is an outage. Its Entry says what happened and for how long, and has its cause and its cure as details.
+// Outage is one outage of an Incident. Its Entry describes what happened and for how long. The details give its cause
+// and what ended it.
 type Outage struct {
 	Entry
 	// Until is zero if it is not over.
@@ -78,7 +79,7 @@ type Loss struct {
 	Time  time.Time       `json:"time"`
 	Until time.Time       `json:"until"`
 	Role  hbasemodel.Role `json:"role" enum:"master,backup-master,region-server"`
-	// Who names them, or says what they share if they are many.
+	// Who names the servers or, if they are many, what they have in common.
 	Who string `json:"who" doc:"their names, or what they share if they are many"`
 	// Why is their cause in words, such as "crashed".
 	Why string `json:"why"`

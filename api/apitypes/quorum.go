@@ -6,14 +6,14 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// Completeness says whether the quorum tells what was asked.
+// Completeness describes whether the quorum has provided the requested data. Told means that it has.
 type Completeness struct {
 	Told bool `json:"told"`
-	// Reason says why it does not and what would help, empty if it does.
+	// Reason explains why it has not, and what would help. It is empty if Told is true.
 	Reason string `json:"reason,omitempty"`
-	// Missing names the members that have not answered, so that their clients' part is missing.
+	// Missing names the members that have not responded, so that the data about their clients is missing.
 	Missing []string `json:"missing,omitempty" doc:"members that have not answered for their clients"`
-	// Hidden counts the entries that are left out for a visitor. Note says so, and how to see them.
+	// Hidden counts the entries that are left out for a visitor. Note explains that, and how to see them.
 	Hidden int    `json:"hidden,omitempty" doc:"entries that are left out, because ACLs protect them"`
 	Note   string `json:"note,omitempty" doc:"says that entries are hidden, and how to see them"`
 }
@@ -24,13 +24,13 @@ type Sessions struct {
 	Rows []*hbasemodel.Session `json:"rows"`
 }
 
-// Watches counts who waits for what.
+// Watches counts the watches, by znode and by session.
 type Watches struct {
 	Completeness
 	hbasemodel.Watches
 }
 
-// Traffic is what clients did that deserves a look.
+// Traffic is the unusual behaviour of clients.
 type Traffic struct {
 	Completeness
 	hbasemodel.Traffic

@@ -7,19 +7,18 @@ import (
 	"github.com/hquorum/hquorum/locate"
 )
 
-// Place is a region with what is known of its server.
+// Place is the location of a region, with the state of its server.
 type Place struct {
 	locate.Location
-	// Problem says why requests to the region would be in vain, empty if they would
-	// not.
+	// Problem is the reason why requests to the region would fail, or empty.
 	Problem string `json:"problem,omitempty" doc:"why requests to the region would be in vain; missing where they would not"`
-	// Unanswered says how calls to its server fail although that is live, and is empty if they do not.
+	// Unanswered describes how calls to the server fail although it is live. It is empty if they do not.
 	Unanswered string `json:"unanswered,omitempty" doc:"how calls to its server fail although that is live"`
-	// Left is how its server went, nil where it lives, or where that is not known.
+	// Left describes the departure of the server. It is nil if the server is live, or if its departure is not known.
 	Left *Left `json:"left,omitempty" doc:"when and why the region's server left; missing where it lives, or where that is not known"`
 }
 
-// Left is how a server went.
+// Left describes when and why a server left.
 type Left struct {
 	At          time.Time        `json:"at,omitzero"`
 	Cause       hbasemodel.Cause `json:"cause" enum:"closed,expired,withdrawn,deleted,shim-died,unknown"`

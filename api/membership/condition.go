@@ -1,20 +1,20 @@
 package membership
 
-// Condition says whether a member works, and why not.
+// Condition describes whether a member works and, if not, why.
 type Condition struct {
 	State State
 	Causes
 }
 
-// State says what a member does for its clients.
+// State describes whether a member serves its clients.
 type State int
 
 // The states of a member.
 const (
-	Serving State = iota // it says so; it may still have Causes
+	Serving State = iota // it reports that it serves; it may still have Causes
 	Slow                 // it leaves its clients to faster members
 	Away                 // it answers, but is not known to serve
-	Hung                 // it answers, but what it says of its quorum may be as old as the hang
+	Hung                 // it answers, but its view of the quorum may date from before the hang
 	Down                 // it does not answer
 )
 
@@ -32,26 +32,26 @@ const (
 	BadDisk                        // a disk is slow, fails or is full
 	DiskFull                       // a disk has no space left
 	Unready                        // `hquorum health` fails
-	Unexplained                    // for another reason than its storage or its client port
-	Standby                        // while a ZooKeeper serves the tree
+	Unexplained                    // Unready, but not because of its storage or its client port
+	Standby                        // Unready while a ZooKeeper serves the tree
 )
 
-// Judge finds these.
+// The server that evaluates a member detects these.
 const (
-	Unheard        Causes = 1 << (31 - iota) // nothing is known of how it serves
+	Unheard        Causes = 1 << (31 - iota) // it has not reported whether it serves
 	MissedRound                              // it has not reported in the last round
 	Stale                                    // its last report no longer holds
 	TooOld                                   // its release cannot run beside this one
-	Waits                                    // as the leader, it would lose its followers
+	Waits                                    // it stalls so long that a leader would lose its followers
 	DatabaseLocked                           // it waits for much longer than the flushes of a commit would explain
 	DiskHangs
 	DatabaseHangs
 )
 
-// Has reports whether c has one of some causes.
+// Has reports whether c has any of the given causes.
 func (c Causes) Has(some Causes) bool { return c&some != 0 }
 
-// If returns c if it holds, and no cause otherwise.
+// If returns c if holds is true, and the empty set otherwise.
 func (c Causes) If(holds bool) Causes {
 	if holds {
 		return c

@@ -22,11 +22,12 @@ type Membership struct {
 	Losses []MemberEvent `json:"losses,omitempty" doc:"when the quorum went back in time"`
 	// Move is nil unless the quorum is moving from a ZooKeeper, or can go back to one.
 	Move *Move `json:"move,omitempty" doc:"the state of the move from ZooKeeper, or of the way back"`
-	// Apart groups the servers of a client's list by their quorums. Only that client can know it.
+	// Apart groups the servers in a client's connection string by the quorums that they belong to. Only that client can
+	// know it.
 	Apart [][]string `json:"-"`
 }
 
-// Refused reports whether an external etcd runs, but lets hquorum in nowhere.
+// Refused reports whether an external etcd runs, but no endpoint is up and at least one refuses access.
 func (m *Membership) Refused() bool {
 	return slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Refuses }) &&
 		!slices.ContainsFunc(m.Etcd, func(e EtcdMember) bool { return e.Up })
@@ -102,7 +103,7 @@ const (
 
 // Member is one hquorum server. The fields after Problem are zero if the member has not reported them.
 type Member struct {
-	// Condition is what logic reads. The other fields are for people, and for other programs.
+	// Condition is the field that hquorum's own logic uses. The other fields are for people, and for other programs.
 	Condition Condition `json:"-"`
 
 	Name string     `json:"name"`
@@ -129,7 +130,7 @@ type Member struct {
 	DiskFree    int64   `json:"diskFree,omitempty"`
 	FlushMs     float64 `json:"flushMs,omitempty"`
 	DiskProblem string  `json:"diskProblem,omitempty"`
-	// Database is that of an embedded etcd.
+	// Database describes the member's embedded etcd.
 	Database Database `json:"database,omitzero"`
 	// Unready is the member's answer to `hquorum health` while that fails.
 	Unready string `json:"unready,omitempty" doc:"why /readyz fails"`

@@ -10,6 +10,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
+// This file separates trusted requests, which see everything, from those of visitors, who see only what ACLs do not
+// protect.
+
 type trustedKey struct{}
 
 // Trusted returns a handler whose requests see everything. All other requests are those of visitors.
@@ -34,8 +37,9 @@ func ByAudience(l *monitor.Monitor, serve func(view *monitor.Monitor, trusted bo
 	})
 }
 
-// publish lets the clients of Checks.Server learn what a visitor sees of departures, once the lookout knows that.
-func publish(ctx context.Context, o Options) {
+// setPublicity waits until the monitor has loaded the tree. It then lets the clients of Checks.Server see as much of
+// the departures as a visitor may.
+func setPublicity(ctx context.Context, o Options) {
 	for changes := o.Lookout.Changes(); o.Lookout.State().Phase != monitor.Watching; {
 		if changes.Next(ctx) != nil {
 			return
@@ -44,7 +48,7 @@ func publish(ctx context.Context, o Options) {
 	o.Checks.Server.SetPublicity(publicity{o.Lookout.Public().Model()})
 }
 
-// publicity is a zkserver.Publicity. Its Model is that of a visitor.
+// publicity implements zkserver.Publicity with a visitor's view of the model.
 type publicity struct{ *hbasemodel.Model }
 
 // Shows implements zkserver.Publicity.

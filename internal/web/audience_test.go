@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestPublicity(t *testing.T) {
+func TestPublicityHidesWhatVisitorsMayNotSee(t *testing.T) {
 	private := hbasemodel.ACLEntry{Scheme: "sasl", ID: "hbase", Perms: "cdrwa"}
 	for _, c := range []struct {
 		cluster          znode.Path

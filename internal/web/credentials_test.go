@@ -21,7 +21,7 @@ import (
 	front "github.com/hquorum/hquorum/lookout"
 )
 
-// answered returns a lookout of an HBase whose servers have given answers with names that begin with "zz_".
+// answered returns a monitor of an HBase whose servers have given answers with names that begin with "zz_".
 func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Monitor, *Site) {
 	q := apitest.Furnished()
 	l := apitest.Watched(t, q, "/hbase")

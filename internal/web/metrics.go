@@ -8,6 +8,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
+// This file exports the doctor's verdicts and findings as Prometheus metrics.
+
 var (
 	doctorProblems = prometheus.NewDesc("hquorum_doctor_problems",
 		"Problems that the doctor finds in this HBase cluster.", []string{"cluster", "severity"}, nil)
@@ -23,14 +25,14 @@ var (
 		"1 for the state of the verdict: healthy, unchecked, warning or critical.", []string{"cluster", "state"}, nil)
 )
 
-// problems exports the doctor's results as metrics.
-type problems struct{ seen *monitor.Monitor }
+// clusterCollector exports the doctor's results as metrics.
+type clusterCollector struct{ monitor *monitor.Monitor }
 
 // Metrics returns a collector of the verdict and the findings for each cluster.
-func Metrics(l *monitor.Monitor) prometheus.Collector { return problems{l} }
+func Metrics(l *monitor.Monitor) prometheus.Collector { return clusterCollector{l} }
 
 // Describe implements prometheus.Collector.
-func (problems) Describe(out chan<- *prometheus.Desc) {
+func (clusterCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- doctorProblems
 	out <- doctorSubjects
 	out <- masterReady
@@ -39,14 +41,14 @@ func (problems) Describe(out chan<- *prometheus.Desc) {
 }
 
 // Collect implements prometheus.Collector.
-func (p problems) Collect(out chan<- prometheus.Metric) {
+func (p clusterCollector) Collect(out chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, n int, labels ...string) {
 		if m, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, float64(n), labels...); err == nil {
 			out <- m // skipped if a client has chosen a parent that is not UTF-8
 		}
 	}
-	for _, c := range hbasemodel.WithoutJobs(p.seen.Model().Clusters()) {
-		found, err := p.seen.Anomalies(c.Parent)
+	for _, c := range hbasemodel.WithoutJobs(p.monitor.Model().Clusters()) {
+		found, err := p.monitor.Anomalies(c.Parent)
 		if err != nil { // the cluster has just disappeared
 			continue
 		}
@@ -63,7 +65,7 @@ func (p problems) Collect(out chan<- prometheus.Metric) {
 		for labels, n := range subjects {
 			gauge(doctorSubjects, n, c.Parent, labels[0], labels[1], labels[2])
 		}
-		masters, err := p.seen.Model().Masters(c.Parent)
+		masters, err := p.monitor.Model().Masters(c.Parent)
 		if err != nil {
 			continue
 		}
@@ -94,18 +96,18 @@ func oneIf(b bool) int {
 var quorumProblems = prometheus.NewDesc("hquorum_quorum_problems",
 	"Problems of the quorum itself that this rule of the doctor finds.", []string{"rule", "name"}, nil)
 
-type ownProblems struct{ seen *monitor.Monitor }
+type quorumCollector struct{ monitor *monitor.Monitor }
 
-// QuorumMetrics returns a collector of the findings about the quorum itself. l must have a census.
-func QuorumMetrics(l *monitor.Monitor) prometheus.Collector { return ownProblems{l} }
+// QuorumMetrics returns a collector of the findings about the quorum itself. l must have monitor.Options.PeerStatus.
+func QuorumMetrics(l *monitor.Monitor) prometheus.Collector { return quorumCollector{l} }
 
 // Describe implements prometheus.Collector.
-func (ownProblems) Describe(out chan<- *prometheus.Desc) { out <- quorumProblems }
+func (quorumCollector) Describe(out chan<- *prometheus.Desc) { out <- quorumProblems }
 
 // Collect implements prometheus.Collector.
-func (p ownProblems) Collect(out chan<- prometheus.Metric) {
+func (p quorumCollector) Collect(out chan<- prometheus.Metric) {
 	found := map[string]float64{}
-	for _, a := range p.seen.Members().Problems {
+	for _, a := range p.monitor.Members().Problems {
 		found[a.Rule]++
 	}
 	for _, r := range doctor.MemberRules() {

@@ -13,6 +13,9 @@ import (
 	"github.com/hquorum/hquorum/internal/base/supervisor"
 )
 
+// This file runs metric collection and page requests under the supervisor, so that a panic or a hang in them cannot
+// stop the server.
+
 // collectTimeout is how long a scrape waits for the metrics about HBase.
 const collectTimeout = 4 * time.Second
 
@@ -78,8 +81,8 @@ func (c supervisedCollector) collectInner() (all []prometheus.Metric) {
 // modelTimeout is how long a request waits for the model's lock.
 const modelTimeout = 3 * time.Second
 
-// pages runs the requests for the dashboard and the API as a supervised part.
-type pages struct {
+// supervisedPages runs the requests for the dashboard and the API as a supervised part.
+type supervisedPages struct {
 	part  *supervisor.Part
 	model *hbasemodel.Model
 	next  http.Handler
@@ -88,7 +91,7 @@ type pages struct {
 }
 
 // ServeHTTP implements http.Handler.
-func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p *supervisedPages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p.hangsAt(r.URL.Path) || !p.modelAnswers() {
 		refusePlainly(w, r, http.StatusServiceUnavailable,
 			"this view is missing, because a part of hquorum that only observes hangs or is overloaded; see its log")
@@ -102,8 +105,9 @@ func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// hangsAt reports whether a request for path hangs, although its client has left. More would only use up the CPU.
-func (p *pages) hangsAt(path string) bool {
+// hangsAt reports whether an earlier request for path hangs although its client has left. Further requests for it would
+// only use up the CPU.
+func (p *supervisedPages) hangsAt(path string) bool {
 	for key := range p.running.Range {
 		if r := key.(*http.Request); r.URL.Path == path && r.Context().Err() != nil {
 			return p.part.State().Hangs
@@ -112,7 +116,7 @@ func (p *pages) hangsAt(path string) bool {
 	return false
 }
 
-func (p *pages) modelAnswers() bool {
+func (p *supervisedPages) modelAnswers() bool {
 	_, answers := supervisor.Call(p.part, modelTimeout, func() bool {
 		_, ready := p.model.Observed()
 		return ready

@@ -24,6 +24,9 @@ import (
 	"github.com/hquorum/hquorum/internal/zkserver/history"
 )
 
+// This file serves earlier moments. For each requested moment, it replays the history's files into a tree, and runs a
+// separate monitor on it. Requests read the files one at a time, and only a few moments stay in memory.
+
 const (
 	// maxPastViews limits the moments in memory, because each one has its own tree. idleTimeout is how long an unused
 	// moment is kept.
@@ -31,8 +34,8 @@ const (
 	idleTimeout  = time.Minute
 	// readTimeout bounds the time to load a moment.
 	readTimeout = time.Minute
-	// maxPastBytes limits the znodes that one question holds in a process that also serves the quorum. A view with more
-	// than largeViewBytes of them makes way before another one is loaded.
+	// maxPastBytes limits the znodes that one request holds in a process that also serves the quorum. A view with more
+	// than largeViewBytes of them is evicted before another one is loaded.
 	maxPastBytes   = 128 << 20
 	largeViewBytes = maxPastBytes / 4
 )
@@ -41,22 +44,22 @@ const (
 type pastViews struct {
 	o       replay.Options // At is set for each view
 	present *monitor.Monitor
-	life    context.Context
+	ctx     context.Context
 	// serve returns the handler for one moment.
 	serve func(l *monitor.Monitor) http.Handler
 
 	turn chan struct{} // capacity 1; held by the request that reads the files
 
-	mu      sync.Mutex
-	held    []*pastView // the most recently used view is last
+	mu      sync.Mutex  // guards cached and now
+	cached  []*pastView // the most recently used view is last
 	now     time.Time   // see shareNow
 	running supervisor.Group
 }
 
-// wait blocks until nothing reads the past any more. Call it after life has ended.
+// wait blocks until nothing reads the past any more. Call it after m.ctx has ended.
 func (m *pastViews) wait() {
 	m.mu.Lock()
-	m.held = nil // hold adds nothing after life has ended
+	m.cached = nil // getOrLoad adds nothing after m.ctx has ended
 	m.mu.Unlock()
 	m.running.Wait()
 }
@@ -64,30 +67,30 @@ func (m *pastViews) wait() {
 // pastView holds one moment in memory until its context ends.
 type pastView struct {
 	context.Context
-	at      string // the requested point, as a string
-	quorum  *replay.Quorum
-	lookout *monitor.Monitor
-	handler http.Handler
-	end     context.CancelFunc
-	unused  *time.Timer // ends the view after idleTimeout
+	at        string // the requested point, as a string
+	quorum    *replay.Quorum
+	monitor   *monitor.Monitor
+	handler   http.Handler
+	end       context.CancelFunc
+	idleTimer *time.Timer // ends the view after idleTimeout
 }
 
-// beside returns a handler that serves requests for the past, and passes all others to next.
-func (m *pastViews) beside(next http.Handler) http.Handler {
+// handler returns a handler that serves requests for the past, and passes all others to next.
+func (m *pastViews) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query, isAPI := r.URL.Query(), isAPI(r)
-		said := query.Get("at")
+		atText := query.Get("at")
 		switch {
-		case said != "":
+		case atText != "":
 		case !m.present.IsPast() && needsHistory(r.URL.Path):
-			said = "now"
+			atText = "now"
 		case r.URL.Path == incidentPage: // pin the time, so that the URL means the same tomorrow
-			said = replay.Point{Time: m.present.Now()}.String()
+			atText = replay.Point{Time: m.present.Now()}.String()
 		default:
 			next.ServeHTTP(w, r)
 			return
 		}
-		at, err := canonical(query, said, isAPI, time.Now())
+		at, err := canonical(query, atText, isAPI, time.Now())
 		if err != nil {
 			refuse(next, w, r, http.StatusUnprocessableEntity, err)
 			return
@@ -107,10 +110,10 @@ func (m *pastViews) beside(next http.Handler) http.Handler {
 			return
 		}
 		defer end()
-		if isAPI && said == "now" {
+		if isAPI && atText == "now" {
 			at.Time = m.shareNow(at.Time)
 		}
-		shown, err := m.show(r.Context(), moment{at, earlyStart(r.URL.Path, query, at)})
+		shown, err := m.view(r.Context(), moment{at, earlyStart(r.URL.Path, query, at)})
 		if !needsHistory(r.URL.Path) { // the answer reads no more files, and may be a stream
 			end()
 		}
@@ -134,19 +137,19 @@ func (m *pastViews) recent(trusted bool) func(context.Context) (*monitor.Monitor
 		if end, err = m.awaitTurn(ctx); err != nil {
 			return nil, nil, err
 		}
-		shown, err := m.show(ctx, moment{Point: replay.Point{Time: m.shareNow(asked)}})
+		shown, err := m.view(ctx, moment{Point: replay.Point{Time: m.shareNow(asked)}})
 		if err != nil {
 			end()
 			return nil, nil, err
 		}
 		if trusted {
-			return shown.lookout.Unrestricted(), end, nil
+			return shown.monitor.Unrestricted(), end, nil
 		}
-		return shown.lookout.Public(), end, nil
+		return shown.monitor.Public(), end, nil
 	}
 }
 
-// moment is what a view shows. See replay.Options for since.
+// moment is what a view shows. since is used as replay.Options.Since.
 type moment struct {
 	replay.Point
 	since time.Time
@@ -168,17 +171,17 @@ func earlyStart(path string, query url.Values, at replay.Point) time.Time {
 
 // canonical parses the requested moment. For a dashboard request, it also rewrites at and since in query as absolute
 // values, so that a link means the same tomorrow.
-func canonical(query url.Values, said string, isAPI bool, now time.Time) (at replay.Point, err error) {
+func canonical(query url.Values, atText string, isAPI bool, now time.Time) (at replay.Point, err error) {
 	zone, err := time.LoadLocation(cmp.Or(query.Get("zone"), "Local"))
 	if err != nil {
 		return at, err
 	}
 	now = now.In(zone)
 	query.Del("zone")
-	if at, err = replay.Parse(said, now); err != nil || isAPI {
+	if at, err = replay.Parse(atText, now); err != nil || isAPI {
 		return at, err
 	}
-	if began, err := replay.Parse(query.Get("since"), now); err == nil && began.Time.After(at.Time) && isClock(said) {
+	if began, err := replay.Parse(query.Get("since"), now); err == nil && began.Time.After(at.Time) && isClock(atText) {
 		at.Time = now // the period has begun today, and its end is yet to come
 	}
 	query.Set("at", at.String())
@@ -246,8 +249,8 @@ func historyOptions(dir string) dashboard.Options {
 	}
 }
 
-// oldestIn returns replay.Oldest for dir. The longer the history is, the more files that lists, and the longer its result
-// is reused.
+// oldestIn returns a function that caches replay.Oldest for dir. A longer history has more files to list, so its result
+// is cached for longer.
 func oldestIn(dir string) func() time.Time {
 	var mu sync.Mutex
 	var oldest, asked time.Time
@@ -261,12 +264,12 @@ func oldestIn(dir string) func() time.Time {
 	}
 }
 
-// newPastViews returns the views of the history that o names. It ignores o.At. present is the lookout for the
+// newPastViews returns the views of the history that o names. It ignores o.At. present is the monitor for the
 // quorum's current or last known state.
 func newPastViews(ctx context.Context, present *monitor.Monitor, o replay.Options, log zerolog.Logger) *pastViews {
 	return &pastViews{
-		o: o, present: present, life: ctx, turn: make(chan struct{}, 1),
-		serve: func(l *monitor.Monitor) http.Handler { return show(ctx, l, o.Dir, nil, log) },
+		o: o, present: present, ctx: ctx, turn: make(chan struct{}, 1),
+		serve: func(l *monitor.Monitor) http.Handler { return newHandler(ctx, l, o.Dir, nil, log) },
 	}
 }
 
@@ -287,8 +290,9 @@ func (m *pastViews) awaitTurn(ctx context.Context) (end func(), err error) {
 	return end, nil
 }
 
-// shareNow returns the moment to show for a request for the present that came at asked. It is never earlier. Requests
-// that have waited for their turns together get the same moment, so that it is loaded only once.
+// shareNow returns the moment to show for a request for the present that arrived at the time asked. The result is never
+// before that time. Requests that have waited for their turns together get the same moment, so that it is loaded only
+// once.
 func (m *pastViews) shareNow(asked time.Time) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -299,8 +303,8 @@ func (m *pastViews) shareNow(asked time.Time) time.Time {
 	return m.now
 }
 
-// show returns the view of a moment. For a very recent moment, it first waits for the history to be written.
-func (m *pastViews) show(ctx context.Context, at moment) (*pastView, error) {
+// view returns the view of a moment. For a very recent moment, it first waits for the history to be written.
+func (m *pastViews) view(ctx context.Context, at moment) (*pastView, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if !at.Time.After(time.Now()) { // a change may not have reached the files yet
@@ -313,48 +317,48 @@ func (m *pastViews) show(ctx context.Context, at moment) (*pastView, error) {
 
 // read returns the view of a moment as soon as it is loaded. If ctx ends first, so does the loading.
 func (m *pastViews) read(ctx context.Context, at moment) (*pastView, error) {
-	shown, err := m.hold(at)
+	shown, err := m.getOrLoad(at)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(shown, cancel)()
-	for changes := shown.lookout.Changes(); ; {
-		switch state := shown.lookout.State(); state.Phase {
+	for changes := shown.monitor.Changes(); ; {
+		switch state := shown.monitor.State(); state.Phase {
 		case monitor.Watching:
 			return shown, nil
 		case monitor.Gone:
 			defer shown.end()
-			return nil, cmp.Or(shown.lookout.Away(), errors.New(state.Problem))
+			return nil, cmp.Or(shown.monitor.Away(), errors.New(state.Problem))
 		}
 		if err := changes.Next(ctx); err != nil {
 			if shown.Err() != nil {
 				return nil, errBusy
 			}
-			shown.end() // requests take turns, so nobody else awaits it
+			shown.end() // requests take turns, so no other one waits for it
 			return nil, errors.New("the past takes too long to load here: read it with --zk-data " + m.o.Dir)
 		}
 	}
 }
 
-// hold returns the cached view of a moment, or starts loading a new one.
-func (m *pastViews) hold(at moment) (*pastView, error) {
+// getOrLoad returns the cached view of a moment, or starts loading a new one.
+func (m *pastViews) getOrLoad(at moment) (*pastView, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := m.life.Err(); err != nil {
+	if err := m.ctx.Err(); err != nil {
 		return nil, err
 	}
 	name := at.String() + " " + at.since.String()
-	i := slices.IndexFunc(m.held, func(h *pastView) bool {
-		return h.at == name && h.Err() == nil && h.unused.Reset(idleTimeout)
+	i := slices.IndexFunc(m.cached, func(h *pastView) bool {
+		return h.at == name && h.Err() == nil && h.idleTimer.Reset(idleTimeout)
 	})
 	if i >= 0 {
-		shown := m.held[i]
-		m.held = append(slices.Delete(m.held, i, i+1), shown)
+		shown := m.cached[i]
+		m.cached = append(slices.Delete(m.cached, i, i+1), shown)
 		return shown, nil
 	}
-	for _, h := range m.held {
+	for _, h := range m.cached {
 		if h.quorum.Bytes() > largeViewBytes {
 			h.end()
 		}
@@ -368,23 +372,23 @@ func (m *pastViews) hold(at moment) (*pastView, error) {
 	l := monitor.New(monitor.Options{
 		Quorum: quorum, Past: quorum, Present: m.present, Parents: o.Roots, Events: replay.Events, Log: zerolog.Nop(),
 	})
-	shown := &pastView{at: name, quorum: quorum, lookout: l, handler: m.serve(l)}
-	shown.Context, shown.end = context.WithCancel(m.life)
-	shown.unused = time.AfterFunc(idleTimeout, shown.end)
+	shown := &pastView{at: name, quorum: quorum, monitor: l, handler: m.serve(l)}
+	shown.Context, shown.end = context.WithCancel(m.ctx)
+	shown.idleTimer = time.AfterFunc(idleTimeout, shown.end)
 	context.AfterFunc(shown, func() {
-		shown.unused.Stop()
+		shown.idleTimer.Stop()
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.held = slices.DeleteFunc(m.held, func(h *pastView) bool { return h == shown })
+		m.cached = slices.DeleteFunc(m.cached, func(h *pastView) bool { return h == shown })
 	})
 	m.running.Go(shown, func() { _ = l.Run(shown) })
-	if m.held = append(m.held, shown); len(m.held) > maxPastViews {
-		m.held[0].end()
+	if m.cached = append(m.cached, shown); len(m.cached) > maxPastViews {
+		m.cached[0].end()
 	}
 	return shown, nil
 }
 
-// recall gives the present lookout what the history knows about the time before this server started at began. It
+// recall gives the present monitor what the history knows about the time before this server started at began. It
 // returns when it is done, or when ctx ends.
 func (m *pastViews) recall(ctx context.Context, began time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
@@ -395,7 +399,7 @@ func (m *pastViews) recall(ctx context.Context, began time.Time) {
 			continue
 		}
 		if before, err := m.read(ctx, moment{Point: replay.Point{Time: runs[0].Since}}); err == nil {
-			m.present.Recall(before.lookout)
+			m.present.Recall(before.monitor)
 			before.end()
 		}
 		return

@@ -99,7 +99,7 @@ func masterLeft(t *testing.T, dir string, store *memstore.Store) znode.Zxid {
 	return znode.Zxid(stat.Czxid)
 }
 
-func TestNoHistory(t *testing.T) {
+func TestPastIsRefusedWithoutAHistory(t *testing.T) {
 	v := visit(t, memstore.New(), "")
 	for _, target := range []string{"/v1/history?path=/", "/v1/diff?from=2026-01-01T00:00:00Z"} {
 		if body := v.get(target).Body.String(); !strings.Contains(body, "--keep-history") {
@@ -117,8 +117,8 @@ func TestNoHistory(t *testing.T) {
 	}
 }
 
-// TestPast requests the past through the API and the dashboard.
-func TestPast(t *testing.T) {
+// TestPastIsServedByTheAPIAndTheDashboard requests the past through the API and the dashboard.
+func TestPastIsServedByTheAPIAndTheDashboard(t *testing.T) {
 	dir, store := t.TempDir(), memstore.New()
 	at := replay.Point{Zxid: masterLeft(t, dir, store)}.String() // it may have gone in the same millisecond
 	v := visit(t, store, dir)
@@ -249,7 +249,7 @@ func TestLoadingEndsWithItsRequest(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "runs"), []byte(run), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	loading, err := m.hold(at)
+	loading, err := m.getOrLoad(at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -287,8 +287,9 @@ func TestAPeriodThatIsUnderWayIsToday(t *testing.T) {
 	}
 }
 
-// TestRecall checks that a restarted server knows what happened before, who did it, and when it was down.
-func TestRecall(t *testing.T) {
+// TestRestartedServerRecallsItsHistory checks that a restarted server knows what happened before, who did it, and when
+// it was down.
+func TestRestartedServerRecallsItsHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), memstore.New()
 		start := func() *zkserver.Server {
@@ -301,7 +302,8 @@ func TestRecall(t *testing.T) {
 		}
 		server := start()
 		hand := sourcetest.Connect(t, server.Dial)
-		sourcetest.Create(t, hand, "/hbase", "/hbase/rs", "/hbase/backup-masters", "/hbase/namespace", "/hbase/namespace/n")
+		sourcetest.Create(t, hand, "/hbase", "/hbase/rs", "/hbase/backup-masters",
+			"/hbase/namespace", "/hbase/namespace/n")
 		time.Sleep(5 * time.Second)
 		if err := hand.Delete("/hbase/namespace/n", -1); err != nil {
 			t.Fatal(err)
@@ -320,13 +322,14 @@ func TestRecall(t *testing.T) {
 		for _, e := range seen.Model().Events(0, 100).Events {
 			notes[e.Kind] = e.Note
 		}
-		if !strings.Contains(notes[hbasemodel.NamespaceRemoved], "deleted by session 0x") || notes[hbasemodel.OutageSeen] != "hquorum was down for 60 s" {
-			t.Errorf("%q", notes)
+		if !strings.Contains(notes[hbasemodel.NamespaceRemoved], "deleted by session 0x") ||
+			notes[hbasemodel.OutageSeen] != "hquorum was down for 60 s" {
+			t.Errorf("got the notes %q; want the deleting session and a downtime of 60 s", notes)
 		}
 	})
 }
 
-// recalled runs a lookout for a server that started at began, and recalls the history before that. stop ends it.
+// recalled runs a monitor for a server that started at began, and recalls the history before that. stop ends it.
 func recalled(t *testing.T, server *zkserver.Server, dir string, began time.Time) (seen *monitor.Monitor, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -343,8 +346,9 @@ func recalled(t *testing.T, server *zkserver.Server, dir string, began time.Time
 	}
 }
 
-// TestRecalledAnomaly checks that a restarted server knows about a problem that lasted for a minute, long ago.
-func TestRecalledAnomaly(t *testing.T) {
+// TestRestartedServerRecallsAnOldFinding checks that a restarted server knows about a finding that lasted for a minute,
+// long ago.
+func TestRestartedServerRecallsAnOldFinding(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	synctest.Test(t, func(t *testing.T) {
 		dir, store := t.TempDir(), memstore.New()
@@ -356,12 +360,15 @@ func TestRecalledAnomaly(t *testing.T) {
 		sourcetest.Create(t, hand, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 		master := func() {
 			t.Helper()
-			data := payload.Encode("master:16000", payload.Master{Server: payload.ServerName{Host: "m1", Port: 16000, StartCode: 1}})
+			data := payload.Encode("master:16000", payload.Master{
+				Server: payload.ServerName{Host: "m1", Port: 16000, StartCode: 1},
+			})
 			if _, err := hand.Create("/hbase/master", data, zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if _, err := hand.Create("/hbase/running", payload.Encode("master:16000", payload.NewClusterUp(time.Now())), 0, zk.WorldACL(zk.PermAll)); err != nil {
+		clusterUp := payload.Encode("master:16000", payload.NewClusterUp(time.Now()))
+		if _, err := hand.Create("/hbase/running", clusterUp, 0, zk.WorldACL(zk.PermAll)); err != nil {
 			t.Fatal(err)
 		}
 		master()
@@ -379,7 +386,8 @@ func TestRecalledAnomaly(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		began := time.Now()
-		if server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store); err != nil {
+		server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}}, store)
+		if err != nil {
 			t.Fatal(err)
 		}
 		defer server.Close()
@@ -390,7 +398,8 @@ func TestRecalledAnomaly(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, e := range found.Ended {
-			if e.Rule == "M2" && e.Since.Sub(away).Abs() < 2*time.Second && e.Over.Sub(away) > time.Minute && e.Over.Sub(away) < 2*time.Minute {
+			if e.Rule == "M2" && e.Since.Sub(away).Abs() < 2*time.Second &&
+				e.Over.Sub(away) > time.Minute && e.Over.Sub(away) < 2*time.Minute {
 				return
 			}
 		}

@@ -34,9 +34,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestRandomHistories changes the znodes of real HBases at random, and asks for every page and every route of the API,
-// of the present and of the past. The doctor runs all the while. A panic ends the test, even if it is recovered.
-func TestRandomHistories(t *testing.T) {
+// TestRandomHistoriesCauseNoPanic changes the znodes of real HBases at random, and asks for every page and every route
+// of the API, of the present and of the past. The doctor runs all the while. A panic ends the test, even if it is
+// recovered.
+func TestRandomHistoriesCauseNoPanic(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
 	files, _ := filepath.Glob("../../../hbasemodel/payload/testdata/[0-9]*.txt")
 	first, seeds := suite.Seed(), suite.Size[uint64](1, 200)
@@ -225,8 +226,8 @@ func (h *randomHistory) visitAll(v visitor, from time.Time, at string) {
 // pageParameters are those that the dashboard reads.
 var pageParameters = strings.Fields("all at cluster from last name only path q role row since span state to topic zone")
 
-// TestOddAddresses gives long and malformed values to each parameter of each route and page.
-func TestOddAddresses(t *testing.T) {
+// TestOddAddressesBreakNoPage gives long and malformed values to each parameter of each route and page.
+func TestOddAddressesBreakNoPage(t *testing.T) {
 	recorded, err := sourcetest.Recording("../../../hbasemodel/payload/testdata/2.6.4.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -33,7 +33,10 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Watch returns a lookout with the options o for a server in this process. Its findings become part of the history h,
+// This file assembles a Site from the dashboard, the API, the views of the past and the background checks of HBase's
+// servers.
+
+// Watch returns a monitor with the options o for a server in this process. Its findings become part of the history h,
 // if that has a directory.
 func Watch(server *zkserver.Server, h zkserver.History, o monitor.Options) (*monitor.Monitor, error) {
 	source, err := shimsource.New(server, o.Parents...)
@@ -41,9 +44,11 @@ func Watch(server *zkserver.Server, h zkserver.History, o monitor.Options) (*mon
 		return nil, err
 	}
 	log := o.Log.With().Str("part", "lookout").Logger()
-	quorum := recorded{Source: source}
+	quorum := loggedSource{Source: source}
 	if h.Dir != "" {
-		quorum.book = incident.NewFindingLog(incident.LogOptions{Dir: h.Dir, Age: h.Age, Size: history.FindingsSize(h.Size), Log: log})
+		quorum.findings = incident.NewFindingLog(incident.LogOptions{
+			Dir: h.Dir, Age: h.Age, Size: history.FindingsSize(h.Size), Log: log,
+		})
 	}
 	o.Quorum, o.Log = quorum, log
 	return monitor.New(o), nil
@@ -55,14 +60,14 @@ func Instance(names ...string) string {
 	return host + " " + strings.Join(names, " ")
 }
 
-// recorded is a server, with the logbook of its doctor.
-type recorded struct {
+// loggedSource is the monitor's source for a server in this process, together with the log of its doctor's findings.
+type loggedSource struct {
 	*shimsource.Source
-	book *incident.FindingLog
+	findings *incident.FindingLog
 }
 
 // Logbook implements incident.LogHolder.
-func (r recorded) Logbook() *incident.FindingLog { return r.book }
+func (r loggedSource) Logbook() *incident.FindingLog { return r.findings }
 
 // Options configures a Site.
 type Options struct {
@@ -102,33 +107,33 @@ func New(ctx context.Context, o Options) *Site {
 	ctx, s.end = context.WithCancel(ctx)
 	parts := supervisor.Of(ctx, o.Log)
 	start := func(name string, loop func(context.Context, Options)) {
-		part := parts.Part(name) // at once: without a prober, the doctor says that the checks are turned off
+		part := parts.Part(name) // at once: without a prober, the doctor reports that checks are off
 		s.checks.Go(ctx, func() { part.Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
 	}
 	if !o.Lookout.IsPast() {
-		s.lookups = o.inquiry().LookUp(o.Lookout)
+		s.lookups = o.hbaseOptions().LookUp(o.Lookout)
 	}
 	if o.Checks.Server != nil {
-		s.checks.Go(ctx, func() { publish(ctx, o) })
+		s.checks.Go(ctx, func() { setPublicity(ctx, o) })
 	}
 	if o.Checks.On {
-		start("prober", func(ctx context.Context, o Options) { o.inquiry().Check(ctx, o.Lookout) })
+		start("prober", func(ctx context.Context, o Options) { o.hbaseOptions().Check(ctx, o.Lookout) })
 		if o.Checks.Server != nil {
 			start("aborts", explainExits)
 		}
 	}
 	if o.Past.Dir == "" {
-		s.Present = show(ctx, o.Lookout, "", nil, o.Log)
+		s.Present = newHandler(ctx, o.Lookout, "", nil, o.Log)
 		s.Handler = withoutPast(s.Present, o.NoPast)
 		return s
 	}
 	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
-	s.Present = show(ctx, o.Lookout, o.Past.Dir, s.past, o.Log)
+	s.Present = newHandler(ctx, o.Lookout, o.Past.Dir, s.past, o.Log)
 	if !o.Began.IsZero() {
 		s.past.o.MaxBytes = maxPastBytes
 		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
 	}
-	s.Handler = s.past.beside(s.Present)
+	s.Handler = s.past.handler(s.Present)
 	return s
 }
 
@@ -144,9 +149,10 @@ func (s *Site) Close() {
 	}
 }
 
-// show returns a handler for a lookout's view: the API under /v1, and the dashboard elsewhere. Its streams end with
-// ctx. history is the history's directory, or "". views is nil without one, and if l is one of them.
-func show(
+// newHandler returns a handler for a monitor's view: the API under /v1, and the dashboard elsewhere. Its streams end
+// with ctx. history is the history's directory, or "". views is nil if there is no history, or if l itself shows the
+// past.
+func newHandler(
 	ctx context.Context, l *monitor.Monitor, history string, views *pastViews, log zerolog.Logger,
 ) *http.ServeMux {
 	o := historyOptions(history)
@@ -162,7 +168,7 @@ func show(
 		return mux
 	})
 	supervised := http.NewServeMux()
-	supervised.Handle("/", &pages{part: supervisor.Of(ctx, log).Part("pages"), model: l.Model(), next: mux})
+	supervised.Handle("/", &supervisedPages{part: supervisor.Of(ctx, log).Part("pages"), model: l.Model(), next: mux})
 	return supervised
 }
 
@@ -182,7 +188,7 @@ func NewHTTPServer(ctx context.Context, handler http.Handler, l net.Listener, ho
 	}
 }
 
-// Serve runs the lookout and serves a Site on l until ctx ends. See NewHTTPServer for hosts.
+// Serve runs the monitor and serves a Site on l until ctx ends. See NewHTTPServer for hosts.
 func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error {
 	running, stop := context.WithCancel(supervisor.New(o.Log).Context(ctx))
 	defer stop()
@@ -218,7 +224,7 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 type Checks struct {
 	// On enables the checks.
 	On bool
-	// Counters is that of probe.Options.
+	// Counters is used as probe.Options.Counters.
 	Counters bool
 	// Networks lists the networks in which a server may be called even though its connection to the quorum comes from
 	// another address.
@@ -227,8 +233,8 @@ type Checks struct {
 	Server *zkserver.Server
 }
 
-// inquiry returns how the Site calls HBase's servers.
-func (o Options) inquiry() monitor.HBaseOptions {
+// hbaseOptions returns how the Site calls HBase's servers.
+func (o Options) hbaseOptions() monitor.HBaseOptions {
 	c := o.Checks
 	hbase := monitor.HBaseOptions{RPC: o.HBase, Named: o.Named, Counters: c.Counters, Networks: c.Networks, Log: o.Log}
 	if c.Server != nil {
@@ -247,7 +253,7 @@ func (c Checks) origins() map[hbasemodel.SessionID]string {
 
 // explainExits asks HBase's masters why region servers have exited, until ctx ends. It needs Checks.Server.
 func explainExits(ctx context.Context, o Options) {
-	l, server, hbase := o.Lookout, o.Checks.Server, o.inquiry()
+	l, server, hbase := o.Lookout, o.Checks.Server, o.hbaseOptions()
 	probe.WatchAborts(ctx, probe.AbortOptions{
 		Model: l.Model(),
 		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {

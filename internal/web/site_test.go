@@ -9,7 +9,7 @@ import (
 
 // On a loopback address, an unknown host name is refused. On other addresses, only the operator knows which names are
 // valid.
-func TestHostNames(t *testing.T) {
+func TestHostNamesAreCheckedOnLoopbackOrWhenListed(t *testing.T) {
 	hello := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	for _, test := range []struct {
 		address, name string

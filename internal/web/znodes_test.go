@@ -109,7 +109,7 @@ func TestPageOfAZnode(t *testing.T) {
 	}
 }
 
-func TestWatchers(t *testing.T) {
+func TestWatchersAreListedInPagesAndRespectACLs(t *testing.T) {
 	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
 	if err != nil {
 		t.Fatal(err)

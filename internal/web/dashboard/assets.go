@@ -15,7 +15,7 @@ var assets embed.FS
 //go:embed templates
 var sources embed.FS
 
-var templates = template.Must(template.New("").Funcs(words).ParseFS(sources, "templates/*.html"))
+var templates = template.Must(template.New("").Funcs(templateFuncs).ParseFS(sources, "templates/*.html"))
 
 // asset gives the address of an asset, which changes with what it holds.
 func asset(name string) (string, error) {

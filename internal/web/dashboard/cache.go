@@ -10,24 +10,22 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-// How old an answer of the quorum may be that pages share, and how long it may
-// take.
+// These constants limit the age of the cached responses that pages share, and the duration of a query to the quorum.
 const (
-	freshSessions = lively - 200*time.Millisecond
-	freshAbout    = 30 * time.Second
-	answerTimeout = 2 * time.Second
+	sessionsMaxAge = fastInterval - 200*time.Millisecond
+	aboutMaxAge    = 30 * time.Second
+	queryTimeout   = 2 * time.Second
 )
 
-// answers are what was asked of the quorum, so that many pages ask once.
-type answers struct {
+// responseCache holds the quorum's recent responses, so that many open pages cause only one query.
+type responseCache struct {
 	sessions cached[*sessions]
 	about    cached[hbasemodel.About]
 	// watchers has a *cached[*monitor.Watchers] for each filter. The whole map is replaced, so that it stays small.
 	watchers cached[*sync.Map]
 }
 
-// cached is the last answer to a question. Whoever asks for it while it is old waits
-// for the one who asks the quorum.
+// cached is the last response to a query. When it is stale, one caller refreshes it while the others wait.
 type cached[A any] struct {
 	mu     sync.Mutex
 	at     time.Time
@@ -39,8 +37,8 @@ func (k *cached[A]) get(v *pageView, fresh time.Duration, ask func(context.Conte
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.at.IsZero() || time.Since(k.at) >= fresh {
-		// The answer is for others too, so it does not end with this page.
-		ctx, cancel := v.asking(context.WithoutCancel(v.ctx))
+		// Other pages share the response, so the query must outlive this page's request.
+		ctx, cancel := v.withQueryTimeout(context.WithoutCancel(v.ctx))
 		defer cancel()
 		if k.answer, k.err = ask(ctx); errors.Is(ctx.Err(), context.Canceled) {
 			k.at = time.Time{}
@@ -51,23 +49,23 @@ func (k *cached[A]) get(v *pageView, fresh time.Duration, ask func(context.Conte
 	return k.answer, k.err
 }
 
-// asking returns ctx with the timeout for a question to the quorum. One about the past may have to read files, and
-// lasts as long as the page's request instead.
-func (v *pageView) asking(ctx context.Context) (context.Context, context.CancelFunc) {
+// withQueryTimeout returns ctx with the timeout for a query to the quorum. A query about the past may have to read
+// files, so it lasts as long as the page's request instead.
+func (v *pageView) withQueryTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if v.IsPast() {
 		return context.WithCancel(v.ctx)
 	}
-	return context.WithTimeout(ctx, answerTimeout)
+	return context.WithTimeout(ctx, queryTimeout)
 }
 
-// sessions are the quorum's, by id.
+// sessions holds the quorum's sessions, with an index by ID.
 type sessions struct {
 	*apitypes.Sessions
 	byID map[hbasemodel.SessionID]*hbasemodel.Session
 }
 
 func (v *pageView) sessions() (*sessions, error) {
-	return answered(v.board.answers.sessions.get(v, freshSessions, func(ctx context.Context) (*sessions, error) {
+	return asCardError(v.board.answers.sessions.get(v, sessionsMaxAge, func(ctx context.Context) (*sessions, error) {
 		all, err := v.board.l.Sessions(ctx)
 		if err != nil {
 			return nil, err
@@ -88,7 +86,7 @@ func (v *pageView) knownSessions() []*hbasemodel.Session {
 	return nil
 }
 
-// Session gives what is known of a session, nil for nothing.
+// Session returns a session, or nil if it is unknown.
 func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 	s, err := v.sessions()
 	if err != nil || id == 0 {
@@ -97,8 +95,8 @@ func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 	return s.byID[id]
 }
 
-// untold gives why the times of sessions are not known, "" if they are.
-func (v *pageView) untold() string {
+// whyNoSessionTimes returns why the times of sessions are not known, or "" if they are.
+func (v *pageView) whyNoSessionTimes() string {
 	if v.Gone() {
 		return "no current data is arriving"
 	}
@@ -112,8 +110,8 @@ func (v *pageView) untold() string {
 	return ""
 }
 
-// About says what answers, as far as it does.
+// About describes the quorum. It returns whatever is known, even if the query fails.
 func (v *pageView) About() hbasemodel.About {
-	about, _ := v.board.answers.about.get(v, freshAbout, v.board.l.About) // shown where it is known
+	about, _ := v.board.answers.about.get(v, aboutMaxAge, v.board.l.About) // pages omit what is unknown
 	return about
 }

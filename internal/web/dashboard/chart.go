@@ -18,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/incident"
 )
 
+// This file lays out the timeline's chart: its time range, the lanes with graphs, the terms of the masters, the periods
+// of findings, and the marks for events.
+
 // laneWidth and laneHeight are the size of a lane in SVG units.
 const laneWidth, laneHeight = 1000.0, 40.0
 
@@ -35,7 +38,7 @@ type chart struct {
 	Terms           []stretch
 	Vacancies       []stretch // without an active master
 	Gaps            []stretch // in which this server was down
-	Problems        []problemSpan
+	Problems        []findingSpan
 	Marks           []mark
 	Ticks           []tick
 }
@@ -92,7 +95,7 @@ func (v *pageView) Chart() *chart {
 	if v.IsPast() {
 		c.At = v.now
 	}
-	v.frame(c, v.end())
+	v.setRange(c, v.end())
 	if v.board.oldest != nil {
 		c.Oldest = v.board.oldest()
 	}
@@ -126,12 +129,12 @@ func (v *pageView) Chart() *chart {
 	c.addTerms(s.Terms.Rows)
 	for _, l := range slices.Compact([]*monitor.Monitor{latest, v.board.l}) {
 		if found, err := l.Anomalies(s.Cluster.Parent); err == nil { // otherwise the cluster did not exist then
-			c.addProblems(found, l == latest)
+			c.addFindings(found, l == latest)
 		}
 	}
-	happened := happenings(v.board.l, s.Cluster.Parent, time.Time{})
+	happened := clusterEvents(v.board.l, s.Cluster.Parent, time.Time{})
 	if latest != v.board.l {
-		happened = append(happened, happenings(latest, s.Cluster.Parent, v.now)...)
+		happened = append(happened, clusterEvents(latest, s.Cluster.Parent, v.now)...)
 	}
 	c.Marks = marks(c, happened)
 	c.Ticks = ticks(c)
@@ -255,9 +258,9 @@ var spans = map[string]time.Duration{"hour": time.Hour, "day": 24 * time.Hour, "
 
 const minWindow, maxWindow = 10 * time.Second, 7 * 24 * time.Hour
 
-// frame sets the chart's time range. The parameters from and to take precedence. Without them the span ends now, or is
-// centred on the moment that is shown if that is earlier. end is the latest time that can be shown.
-func (v *pageView) frame(c *chart, end time.Time) {
+// setRange sets the chart's time range. The parameters from and to take precedence. Without them the span ends now, or
+// is centred on the moment that is shown if that is earlier. end is the latest time that can be shown.
+func (v *pageView) setRange(c *chart, end time.Time) {
 	from, wrongFrom := strconv.ParseInt(v.Ask("from"), 10, 64)
 	to, wrongTo := strconv.ParseInt(v.Ask("to"), 10, 64)
 	if wrongFrom == nil && wrongTo == nil && 0 < from && from < to && from < end.Unix() {
@@ -278,7 +281,7 @@ func (v *pageView) frame(c *chart, end time.Time) {
 }
 
 // zoom returns a link to the chart with its length multiplied by factor, around the moment that is shown if that
-// is in the chart. end is as for frame.
+// is in the chart. end is as for setRange.
 func (v *pageView) zoom(c *chart, factor float64, end time.Time) string {
 	length := min(max(time.Duration(float64(c.To.Sub(c.From))*factor), minWindow), maxWindow)
 	middle := c.At
@@ -309,7 +312,9 @@ const (
 
 // marks returns the chart's marks for events that are sorted by time.
 func marks(c *chart, all []apitypes.DescribedEvent) (marks []mark) {
-	all = slices.DeleteFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.Before(c.From) || h.Time.After(c.To) })
+	all = slices.DeleteFunc(all, func(h apitypes.DescribedEvent) bool {
+		return h.Time.Before(c.From) || h.Time.After(c.To)
+	})
 	for len(all) > 0 {
 		until := all[0].Time.Add(c.To.Sub(c.From) / maxMarks)
 		count := slices.IndexFunc(all, func(h apitypes.DescribedEvent) bool { return h.Time.After(until) })
@@ -341,7 +346,7 @@ func newMark(c *chart, together []apitypes.DescribedEvent) mark {
 	return m
 }
 
-// rank puts bad news first.
+// rank sorts bad events first.
 func rank(h apitypes.DescribedEvent) int {
 	if h.Tone == apitypes.Bad {
 		return 0
@@ -349,8 +354,8 @@ func rank(h apitypes.DescribedEvent) int {
 	return 1
 }
 
-// happenings returns a cluster's events after a time.
-func happenings(l *monitor.Monitor, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
+// clusterEvents returns a cluster's events after a time.
+func clusterEvents(l *monitor.Monitor, cluster string, after time.Time) (all []apitypes.DescribedEvent) {
 	m := l.Model()
 	for _, e := range m.Events(0, math.MaxInt).Events {
 		if e.Cluster == cluster && e.Time.After(after) {
@@ -370,30 +375,30 @@ func happenings(l *monitor.Monitor, cluster string, after time.Time) (all []apit
 	return all
 }
 
-// minProblemWidth keeps a short problem visible in a long chart. It is in the units of laneWidth.
-const minProblemWidth = 4
+// minFindingWidth keeps a short finding visible in a long chart. It is in the units of laneWidth.
+const minFindingWidth = 4
 
-// problemSpan is the period in which a problem lasted.
-type problemSpan struct {
+// findingSpan is the period in which a finding lasted.
+type findingSpan struct {
 	stretch
 	Severity doctor.Severity
 	id       string
 }
 
-// addProblems adds the warnings and critical problems that the chart does not have yet. An open problem lasts to the
-// end of the chart if found is the latest examination, and otherwise until that examination.
-func (c *chart) addProblems(found *doctor.Anomalies, latest bool) {
+// addFindings adds the warning and critical findings that the chart does not have yet. An open finding lasts to the end
+// of the chart if found is the latest evaluation, and otherwise until the time of that evaluation.
+func (c *chart) addFindings(found *doctor.Anomalies, latest bool) {
 	add := func(a doctor.Anomaly, until time.Time) {
 		id := a.Rule + " " + a.Subject
-		same := func(p problemSpan) bool { return p.id == id && p.From.Before(until) && a.Since.Before(p.Until) }
+		same := func(p findingSpan) bool { return p.id == id && p.From.Before(until) && a.Since.Before(p.Until) }
 		outside := until.Before(c.From) || a.Since.After(c.To)
 		if a.Severity == doctor.Info || outside || slices.ContainsFunc(c.Problems, same) {
 			return
 		}
 		s := c.stretch(a.Since, until, textfmt.Capitalize(string(a.Severity))+": "+a.Message)
-		s.Width = max(s.Width, minProblemWidth)
+		s.Width = max(s.Width, minFindingWidth)
 		s.X = min(s.X, laneWidth-s.Width)
-		c.Problems = append(c.Problems, problemSpan{s, a.Severity, id})
+		c.Problems = append(c.Problems, findingSpan{s, a.Severity, id})
 	}
 	end := found.Examined
 	if latest {

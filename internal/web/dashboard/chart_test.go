@@ -13,7 +13,7 @@ import (
 func hour(h int) time.Time { return time.Date(2026, 3, 1, h, 0, 0, 0, time.UTC) }
 
 // A lane shows its value at the cursor, and a gap is as long as the server was down.
-func TestLane(t *testing.T) {
+func TestLaneShowsItsValueAtTheCursor(t *testing.T) {
 	c := &chart{From: hour(0), To: hour(10), At: hour(4)}
 	points := []point{{hour(1), 3}, {hour(3), 2}, {hour(5), 4}}
 	want := lane{"Servers", "2", "4", "4", "M100.0 40H100.0V11.5H300.0V21.0H500.0V2.0H1000V40Z", "3600:3 10800:2 18000:4"}
@@ -28,7 +28,7 @@ func TestLane(t *testing.T) {
 }
 
 // Events at about the same time share one mark, which has the tone of the worst.
-func TestMarks(t *testing.T) {
+func TestCloseEventsShareOneMark(t *testing.T) {
 	at := func(minute int, kind hbasemodel.EventKind) apitypes.DescribedEvent {
 		return incident.Describe(hbasemodel.Event{Kind: kind,
 			Time: hour(1).Add(time.Duration(minute) * time.Minute), Name: "x"})
@@ -46,7 +46,7 @@ func TestMarks(t *testing.T) {
 	}
 }
 
-func TestTicks(t *testing.T) {
+func TestTicksFallOnWholeHours(t *testing.T) {
 	got := ticks(&chart{From: hour(0).Add(30 * time.Minute), To: hour(8).Add(30 * time.Minute)})
 	if len(got) != 8 || got[0] != (tick{6.25, "01:00"}) {
 		t.Errorf("%+v", got)

@@ -6,10 +6,10 @@ import (
 )
 
 // dependencies declares what the costly cards depend on: those for which HBase's servers or the history's files are
-// read. All other cards depend on what the lookout has in memory, and a stream draws them whenever that changes.
+// read. All other cards depend on what the monitor has in memory, and a stream draws them whenever that changes.
 //
 // The hash of a costly card is that of its dependency, which is cheap to compute. A stream never draws such a card. It
-// tells the browser that the card is outdated, and the browser fetches the page again.
+// notifies the browser that the card is outdated, and the browser fetches the page again.
 var dependencies = map[string]func(*pageView) string{
 	"schema":    (*pageView).tableDependency,
 	"regions":   (*pageView).tableDependency,
@@ -50,9 +50,9 @@ func (v *pageView) incidentDependency() string {
 // isCostly reports whether a card is drawn only when its page is fetched.
 func isCostly(card string) bool { return dependencies[card] != nil }
 
-// A card is deferred if it takes long, and the rest of its page is useful without it. The page first has a placeholder,
-// whose hash is the revision followed by deferredMark. So the stream calls the card outdated, and the browser fetches
-// the page again, with completeParameter.
+// A card is deferred if it takes long to draw, and the rest of its page is useful without it. The page first has a
+// placeholder, whose hash is the revision followed by deferredMark. The stream therefore reports the card as outdated,
+// and the browser fetches the page again, with completeParameter.
 const deferredMark, completeParameter = "-", "complete"
 
 func (v *pageView) defers(card string) bool {

@@ -15,9 +15,9 @@ var cardTag = regexp.MustCompile(`<section id="([^"]*)"[^>]* data-hash="([^"]*)"
 
 // open loads a page, and follows its stream as a browser does.
 func (r *rig) open(path, query string) (*reader, func()) {
-	var have []drawn
+	var have []renderedCard
 	for _, m := range cardTag.FindAllStringSubmatch(r.page("/"+path+"?"+query), -1) {
-		have = append(have, drawn{ID: m[1], Hash: m[2]})
+		have = append(have, renderedCard{ID: m[1], Hash: m[2]})
 	}
 	return r.listen("/live?page="+path+"&"+query+"&have="+formatHave(have), "")
 }
@@ -69,8 +69,8 @@ func TestHeartbeatHasAFixedDeadline(t *testing.T) {
 		all := to.read(t)
 		for i := len(all) - 1; i >= 0; i-- {
 			at := time.UnixMilli(all[i].data.Now)
-			if last.Sub(at) > calm+together {
-				t.Errorf("the stream was silent for %v; want at most %v", last.Sub(at), calm)
+			if last.Sub(at) > slowInterval+together {
+				t.Errorf("the stream was silent for %v; want at most %v", last.Sub(at), slowInterval)
 			}
 			last = at
 		}

@@ -20,7 +20,7 @@ type figures struct {
 }
 
 // figures gives those of the cards that have bars.
-func (v *pageView) figures(cards []drawn) []figures {
+func (v *pageView) figures(cards []renderedCard) []figures {
 	all, err := v.sessions()
 	if err != nil || !all.Told {
 		return nil
@@ -45,7 +45,7 @@ func (v *pageView) figures(cards []drawn) []figures {
 	return out
 }
 
-func figuresOf(c drawn, owners []*hbasemodel.Session, now time.Time) figures {
+func figuresOf(c renderedCard, owners []*hbasemodel.Session, now time.Time) figures {
 	f := figures{Card: c.ID, Hash: c.Hash, Left: make([]int64, len(owners)), Total: make([]int64, len(owners))}
 	uniform := true
 	for i, s := range owners {

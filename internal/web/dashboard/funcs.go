@@ -20,8 +20,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// words are the functions of the templates.
-var words = template.FuncMap{
+// This file holds the functions that the templates call to format values.
+
+// templateFuncs are the functions of the templates.
+var templateFuncs = template.FuncMap{
 	"asset":   asset,
 	"time":    timeTag,
 	"prose":   prose,
@@ -29,7 +31,7 @@ var words = template.FuncMap{
 	"sign":    sign,
 	"cause":   causeOf,
 	"endOf":   serverstate.EndOf,
-	"leaver":  leaverOf,
+	"leaver":  departedServerOf,
 	"when":    whenLost,
 	"fault":   describeFault,
 	"number":  textfmt.Number,
@@ -59,10 +61,10 @@ var words = template.FuncMap{
 	"more": func(n int, rows any) int { return max(0, reflect.ValueOf(rows).Len()-n) },
 }
 
-// timeTag gives a time that ticks in the browser. How is what it becomes there:
-// "at" a clock time, "moment" the same with its day and zone, "ago" as in "3 min ago", "for" how long since, "clock" the same
-// by the second. Without a script all are the time in UTC. The HTML is made of a
-// formatted time and of a word of ours, so that there is nothing to escape.
+// timeTag returns a time element that the browser keeps up to date. how selects its format: "at" is a clock time,
+// "moment" adds the day and the zone, "ago" gives "3 min ago", "for" is the time elapsed, and "clock" is the same to
+// the second. Without JavaScript, all of them show the time in UTC. The HTML consists of a formatted time and one of
+// those words, so there is nothing to escape.
 func timeTag(how string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return `<span class="dim" title="not known">–</span>`
@@ -77,7 +79,7 @@ func sign(class any) template.HTML {
 	return template.HTML(`<span class="sign ` + template.HTMLEscapeString(text(class)) + `" aria-hidden="true"></span>`)
 }
 
-// short gives host:port for the full name of a server, and any other text as it is.
+// short returns host:port for the full name of a server, and any other text unchanged.
 func short(name string) string {
 	if server, err := payload.ParseServerName(name); err == nil {
 		return server.Address()
@@ -96,12 +98,13 @@ func visible(name string) string {
 // quoted matches a command or an option between backticks.
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// prose gives a sentence as HTML, with its commands as code.
+// prose converts a sentence to HTML, and sets the text between backticks as code.
 func prose(text string) template.HTML {
 	return template.HTML(quoted.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
 }
 
-// whenLost says when servers left, in the reader's zone. All its words are ours, so there is nothing to escape.
+// whenLost describes when servers left, in the reader's time zone. The text has no user input, so there is nothing to
+// escape.
 func whenLost(l *apitypes.Loss) template.HTML {
 	return template.HTML(incident.When(l, func(t time.Time) string { return string(timeTag("at", t)) }))
 }
@@ -115,7 +118,7 @@ func count(n any) string {
 	return s
 }
 
-// text gives what a value reads like.
+// text formats a value as a string.
 func text(value any) string {
 	if s, ok := value.(string); ok {
 		return s
@@ -131,10 +134,10 @@ func toDial(address string) string {
 	return address
 }
 
-// cause is how a page shows why a server left, or how some regions are.
+// cause is a label for why a server left, or for the state of some regions.
 type cause struct {
 	Words string
-	// Class chooses the colour and the sign.
+	// Class is the CSS class, which selects the colour and the sign.
 	Class string
 }
 
@@ -151,8 +154,8 @@ func causeOf(l *hbasemodel.Leaver) cause {
 	return cause{l.Words(), class}
 }
 
-// leaverOf returns how the server of a region left.
-func leaverOf(l *apitypes.Left) *hbasemodel.Leaver {
+// departedServerOf converts the departure of a region's server to a hbasemodel.Leaver.
+func departedServerOf(l *apitypes.Left) *hbasemodel.Leaver {
 	return serverstate.LeaverOf(hbasemodel.Event{Cause: l.Cause, Crashed: l.Crashed, Exit: l.Exit})
 }
 

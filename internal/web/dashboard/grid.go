@@ -14,6 +14,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
+// This file draws the grid of region servers: one tile for each server, grouped by failure domain, with a short label.
+
 // tile is a region server in the grid. N is its index among the live ones.
 type tile struct {
 	N                  int
@@ -25,13 +27,13 @@ type tile struct {
 	Idle    bool
 	// Requests is its load in words, if the master has reported that.
 	Requests string
-	// Trouble says why a live server does not serve.
+	// Trouble is the reason why a live server does not serve.
 	Trouble string
 	// Left is why it left, and Fate is the class for that: dead, exited or stopped. Both are empty for a live server.
 	Left, Fate string
 }
 
-// rack is a group of tiles that share something.
+// rack is a group of tiles whose servers share a failure domain.
 type rack struct {
 	Name  string
 	Tiles []tile
@@ -40,29 +42,29 @@ type rack struct {
 
 // grids caches each cluster's rendered grid. It is the largest card, and changes only when a server does.
 type grids struct {
-	mu   sync.Mutex
-	kept map[string]keptGrid
+	mu     sync.Mutex
+	cached map[string]cachedGrid
 }
 
-// keptGrid is a rendered grid with its inputs. Rows are immutable, so equal pointers mean an equal grid.
-type keptGrid struct {
-	rows      []*hbasemodel.RegionServer
-	missing   []*hbasemodel.Leaver
-	addresses int // how many of the rows have one
-	several   bool
-	untold    string
-	census    *hbasemodel.Census
-	requests  map[string]int
-	troubles  map[string]serverstate.Trouble
-	meta      *hbasemodel.MetaLocation
-	html      template.HTML
+// cachedGrid is a rendered grid with its inputs. Rows are immutable, so equal pointers mean an equal grid.
+type cachedGrid struct {
+	rows       []*hbasemodel.RegionServer
+	missing    []*hbasemodel.Leaver
+	addresses  int // how many of the rows have one
+	several    bool
+	whyNoTimes string
+	census     *hbasemodel.Census
+	requests   map[string]int
+	troubles   map[string]serverstate.Trouble
+	meta       *hbasemodel.MetaLocation
+	html       template.HTML
 }
 
-func (k keptGrid) same(o keptGrid) bool {
+func (k cachedGrid) same(o cachedGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
 		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
 		maps.Equal(k.requests, o.requests) &&
-		k.addresses == o.addresses && k.several == o.several && k.untold == o.untold
+		k.addresses == o.addresses && k.several == o.several && k.whyNoTimes == o.whyNoTimes
 }
 
 // The largest numbers of servers for which tiles are large, tiles are medium-sized, and the grid has no groups.
@@ -74,9 +76,10 @@ const (
 
 // Grid returns the card that shows all region servers at a glance, including the missing ones.
 func (v *pageView) Grid() (template.HTML, error) {
-	now := keptGrid{
+	now := cachedGrid{
 		rows: v.Snapshot.RegionServers.Rows, missing: serverstate.Missing(v.Snapshot, v.now), several: v.Several(),
-		untold: v.untold(), census: v.Census(), troubles: v.Troubles(), meta: serverstate.Meta(v.Snapshot),
+		whyNoTimes: v.whyNoSessionTimes(), census: v.Census(), troubles: v.Troubles(),
+		meta: serverstate.Meta(v.Snapshot),
 	}
 	if now.census != nil { // otherwise the figures may be old
 		now.requests = v.Snapshot.Probes.Requests
@@ -97,7 +100,7 @@ func (v *pageView) Grid() (template.HTML, error) {
 	grids.mu.Lock()
 	defer grids.mu.Unlock()
 	key := v.Cluster + " " + v.Page.path
-	if last, ok := grids.kept[key]; ok && last.same(now) {
+	if last, ok := grids.cached[key]; ok && last.same(now) {
 		return last.html, nil
 	}
 	dead := serverstate.CountDead(now.troubles)
@@ -112,7 +115,7 @@ func (v *pageView) Grid() (template.HTML, error) {
 		Untold  string
 	}{
 		v, v.Snapshot.RegionServers.Keeping, racks(now.tiles(), servers),
-		len(now.rows) - dead, dead, len(now.missing), "roomy", now.untold,
+		len(now.rows) - dead, dead, len(now.missing), "roomy", now.whyNoTimes,
 	}
 	switch {
 	case len(servers) > maxDenseTiles:
@@ -124,14 +127,14 @@ func (v *pageView) Grid() (template.HTML, error) {
 	if now.html, err = execute("tiles", d); err != nil {
 		return "", err
 	}
-	if grids.kept == nil || len(grids.kept) > 64 { // clusters come and go
-		grids.kept = map[string]keptGrid{}
+	if grids.cached == nil || len(grids.cached) > 64 { // clusters come and go
+		grids.cached = map[string]cachedGrid{}
 	}
-	grids.kept[key] = now
+	grids.cached[key] = now
 	return now.html, nil
 }
 
-// racks groups tiles by what their servers share. A tile keeps its place when its server dies.
+// racks groups tiles by the failure domains of their servers. A tile keeps its place when its server dies.
 func racks(tiles []tile, servers []serverstate.Placement) (all []rack) {
 	names := make([]string, len(tiles))
 	if shared := serverstate.Partition(servers); shared != nil && len(tiles) > maxUngroupedTiles {
@@ -159,13 +162,13 @@ func racks(tiles []tile, servers []serverstate.Placement) (all []rack) {
 	return all
 }
 
-// Troubles says in a few words why live servers do not serve, by their full names.
+// Troubles returns a short reason for each live server that does not serve, by full server name.
 func (v *pageView) Troubles() map[string]serverstate.Trouble {
 	return serverstate.Troubles(v.Snapshot, v.knownSessions())
 }
 
 // tiles returns the tiles of the live servers, followed by those of the missing ones.
-func (k keptGrid) tiles() []tile {
+func (k cachedGrid) tiles() []tile {
 	rows := slices.Clone(k.rows)
 	for _, l := range k.missing {
 		rows = append(rows, &hbasemodel.RegionServer{Name: l.Name, Server: l.Server})

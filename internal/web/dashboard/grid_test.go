@@ -10,7 +10,7 @@ import (
 )
 
 // Labels fit on their tiles and still distinguish the servers.
-func TestLabels(t *testing.T) {
+func TestLabelsFitAndStayDistinct(t *testing.T) {
 	for servers, want := range map[string]string{
 		"rs1.example,1,1 rs2.example,1,1":         "rs1 rs2",
 		"rs1.one.example,1,1 rs2.two.example,1,1": "rs1.….example rs2.….example",
@@ -20,8 +20,9 @@ func TestLabels(t *testing.T) {
 		"10.0.0.1,1,1 10.0.0.2,1,1":                 "10.0.0.1 10.0.0.2",
 		"hbase-regionserver-01.hbase.prod.svc,1,1 hbase-regionserver-02.hbase.prod.svc,1,1": "…01 …02",
 		"ip-10-0-101-201.ec2.internal,1,1 ip-10-0-102-201.ec2.internal,1,1":                 "…101-201 …102-201",
-		"rack7-regionserver-one,1,1 data-regionserver-two,1,1":                              "rack…rver-one data…rver-two",
-		"hbase-regionserver-01,1,1":                                                         "hbas…erver-01",
+
+		"rack7-regionserver-one,1,1 data-regionserver-two,1,1": "rack…rver-one data…rver-two",
+		"hbase-regionserver-01,1,1":                            "hbas…erver-01",
 	} {
 		var rows []*hbasemodel.RegionServer
 		for _, name := range strings.Fields(servers) {

@@ -43,7 +43,7 @@ type board struct {
 	l       *monitor.Monitor
 	log     zerolog.Logger
 	now     func() time.Time
-	answers answers
+	answers responseCache
 	grids   grids
 	streams chan struct{} // one element a stream
 	turn    chan struct{} // capacity 1; see awaitTurn
@@ -74,7 +74,9 @@ func Handler(l *monitor.Monitor, o Options) http.Handler {
 		}
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { b.page(w, r, p, http.StatusOK) })
 	}
-	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) { b.page(w, r, lost, http.StatusNotFound) })
+	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
+		b.page(w, r, notFound, http.StatusNotFound)
+	})
 	mux.HandleFunc("GET /live", b.stream)
 	mux.HandleFunc("GET /data", b.data)
 	mux.HandleFunc("GET /assets/{name}", serveAsset)

@@ -35,11 +35,11 @@ func (v *pageView) Incident() (incidentView, error) {
 	}
 	switch {
 	case since.After(v.now):
-		return incidentView{}, unanswered{errors.New("the start is after the end")}
+		return incidentView{}, cardError{errors.New("the start is after the end")}
 	case v.now.Sub(since) > monitor.LongestIncident:
-		return incidentView{}, unanswered{errors.New("an incident covers 8 days at most: choose a shorter time")}
+		return incidentView{}, cardError{errors.New("an incident covers 8 days at most: choose a shorter time")}
 	}
-	i, err := answered(v.board.l.Incident(v.ctx, v.Cluster, since))
+	i, err := asCardError(v.board.l.Incident(v.ctx, v.Cluster, since))
 	if err != nil {
 		return incidentView{}, err
 	}
@@ -54,11 +54,11 @@ func (v *pageView) Incident() (incidentView, error) {
 	return n, nil
 }
 
-// stripe is a part of the bar of the verdict. The bar is barWidth wide.
+// stripe is a segment of the bar that shows the verdict over time. The whole bar is barWidth wide.
 type stripe struct {
 	X, Width     float64
 	Level, Title string
-	// Outage is the index of the outage to which it leads, or -1.
+	// Outage is the index of the outage to which the stripe links, or -1.
 	Outage int
 }
 
@@ -81,7 +81,7 @@ func (n incidentView) Stripes() (all []stripe) {
 				continue
 			}
 			lasted := p.Until.Sub(p.From)
-			width := max(lasted.Seconds()*scale, minProblemWidth)
+			width := max(lasted.Seconds()*scale, minFindingWidth)
 			x := min(p.From.Sub(from).Seconds()*scale, barWidth-width)
 			all = append(all, stripe{x, width, m.Level, m.Name + " for " + textfmt.Duration(lasted), n.outageIn(p)})
 			drawn = x + width

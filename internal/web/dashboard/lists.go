@@ -16,7 +16,10 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// Tables gives tables by name and state.
+// This file supplies the rows of the cards that are lists: tables, replication, sessions, rules, servers, watches and
+// events.
+
+// Tables returns a page of the tables that match the name and state filters.
 func (v *pageView) Tables() part[*hbasemodel.Table] {
 	sought, state := v.sought(), v.Ask("state")
 	return partOf(v, "part", &v.Snapshot.Tables.View, func(t *hbasemodel.Table) bool {
@@ -41,7 +44,7 @@ func (v *pageView) Peers() part[*hbasemodel.Peer] {
 	return partOf(v, "peers", &v.Snapshot.Replication.Peers, nil)
 }
 
-// Queues gives what waits to be shipped.
+// Queues returns a page of the replication queues that match the filters.
 func (v *pageView) Queues() part[*hbasemodel.Queue] {
 	sought, only := v.sought(), v.Ask("only")
 	return partOf(v, "part", &v.Snapshot.Replication.Queues, func(q *hbasemodel.Queue) bool {
@@ -53,12 +56,12 @@ func (v *pageView) Queues() part[*hbasemodel.Queue] {
 	})
 }
 
-// latest gives the WAL of which something was shipped last. There is one.
+// latest returns the WAL from which entries were shipped most recently. wals must not be empty.
 func latest(wals []hbasemodel.WAL) hbasemodel.WAL {
 	return slices.MaxFunc(wals, func(a, b hbasemodel.WAL) int { return a.Origin.Mtime.Compare(b.Origin.Mtime) })
 }
 
-// roleCounts are how many sessions are of each role.
+// roleCounts holds the number of sessions for each role.
 type roleCounts struct {
 	Telling apitypes.Completeness
 	Total   int
@@ -68,7 +71,7 @@ type roleCounts struct {
 	}
 }
 
-// Roles counts sessions by what their clients are.
+// Roles counts the sessions by the roles of their clients.
 func (v *pageView) Roles() (r roleCounts, err error) {
 	all, err := v.sessions()
 	if err != nil {
@@ -93,7 +96,7 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 	return r, nil
 }
 
-// sessionList is the sessions of a page.
+// sessionList is a page of sessions.
 type sessionList struct {
 	Telling apitypes.Completeness
 	Roles   []hbasemodel.Role
@@ -101,7 +104,7 @@ type sessionList struct {
 	Paging  paging
 }
 
-// Sessions gives who is connected.
+// Sessions returns a page of the sessions that match the filters.
 func (v *pageView) Sessions() (sessionList, error) {
 	all, err := v.sessions()
 	if err != nil {
@@ -123,21 +126,21 @@ func (v *pageView) matchesSession(s *hbasemodel.Session) bool {
 		slices.ContainsFunc(s.Servers, func(name string) bool { return contains(name, sought) })
 }
 
-// Traffic gives what clients did that HBase's own never do.
-func (v *pageView) Traffic() (*apitypes.Traffic, error) { return answered(v.board.l.Traffic(v.ctx)) }
+// Traffic returns the client behaviour that HBase's own clients never show.
+func (v *pageView) Traffic() (*apitypes.Traffic, error) { return asCardError(v.board.l.Traffic(v.ctx)) }
 
-// Others gives the programs beside HBase.
-func (v *pageView) Others() (*apitypes.Others, error) { return answered(v.board.l.Others(v.ctx)) }
+// Others returns the programs other than HBase that use the quorum.
+func (v *pageView) Others() (*apitypes.Others, error) { return asCardError(v.board.l.Others(v.ctx)) }
 
-// ruleRow is a rule with how it stands.
+// ruleRow is a rule of the doctor with its current result.
 type ruleRow struct {
 	doctor.Rule
 	Found int
-	Blind bool     // it was not examined
-	Parts []string // that were not
+	Blind bool     // the rule was not evaluated
+	Parts []string // the parts of the rule that were not evaluated
 }
 
-// Rules gives what is looked for.
+// Rules returns the doctor's rules with their results.
 func (v *pageView) Rules() []ruleRow {
 	a, rows := v.assessment(), []ruleRow{}
 	for _, rule := range doctor.Rules() {
@@ -161,7 +164,7 @@ func (v *pageView) Rules() []ruleRow {
 	return append(rows, v.memberRules()...)
 }
 
-// address gives host:port, or the name where it is none.
+// address returns a server's host:port, or its znode's name if that cannot be parsed.
 func address(r *hbasemodel.RegionServer) string {
 	if r.Server.Host == "" {
 		return r.Name
@@ -169,15 +172,14 @@ func address(r *hbasemodel.RegionServer) string {
 	return r.Server.Address()
 }
 
-// serverRow is a region server with what is known of its session. N is its place
-// in the grid.
+// serverRow is a region server with its session, if that is known. N is its index in the grid.
 type serverRow struct {
 	*hbasemodel.RegionServer
 	N       int
 	Session *hbasemodel.Session
 }
 
-// Servers gives region servers one by one.
+// Servers returns a page of the region servers that match the filters.
 func (v *pageView) Servers() part[serverRow] {
 	all := v.Snapshot.RegionServers
 	place := make(map[*hbasemodel.RegionServer]int, len(all.Rows))
@@ -199,7 +201,7 @@ func (v *pageView) Servers() part[serverRow] {
 	return part[serverRow]{found.Keeping, shown, found.Paging}
 }
 
-// Draining gives who takes no more regions.
+// Draining returns a page of the servers that take no more regions.
 func (v *pageView) Draining() part[*hbasemodel.DrainingServer] {
 	return partOf(v, "draining", v.Snapshot.Draining, nil)
 }
@@ -214,9 +216,9 @@ type watchCounts struct {
 	Paging paging
 }
 
-// Watches counts the watches, the znodes with the most first.
+// Watches returns a page of the watched znodes, those with the most watches first.
 func (v *pageView) Watches() (watchCounts, error) {
-	w, err := answered(v.board.l.Watches(v.ctx))
+	w, err := asCardError(v.board.l.Watches(v.ctx))
 	if err != nil {
 		return watchCounts{}, err
 	}
@@ -262,10 +264,10 @@ func (v *pageView) Watchers() (*watchList, error) {
 
 func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
 	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
-	byFilter, _ := v.board.answers.watchers.get(v, freshSessions, fresh) // cannot fail
+	byFilter, _ := v.board.answers.watchers.get(v, sessionsMaxAge, fresh) // cannot fail
 	entry, _ := byFilter.LoadOrStore(fmt.Sprint(f), &cached[*monitor.Watchers]{})
 	ask := func(ctx context.Context) (*monitor.Watchers, error) { return v.board.l.Watchers(ctx, f) }
-	w, err := answered(entry.(*cached[*monitor.Watchers]).get(v, freshSessions, ask))
+	w, err := asCardError(entry.(*cached[*monitor.Watchers]).get(v, sessionsMaxAge, ask))
 	if err != nil {
 		return nil, err
 	}
@@ -273,50 +275,50 @@ func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
 	return &watchList{w, rows, p, f.Sessions}, nil
 }
 
-// happening is an event as it is shown.
-type happening struct {
+// eventRow is an event as the list shows it.
+type eventRow struct {
 	apitypes.DescribedEvent
-	// Sign is the class of its sign.
+	// Sign is the CSS class of its sign.
 	Sign string
 }
 
-func newHappening(h apitypes.DescribedEvent) happening {
+func newEventRow(h apitypes.DescribedEvent) eventRow {
 	if h.Kind == hbasemodel.AnomalyRaised {
-		return happening{h, h.New}
+		return eventRow{h, h.New}
 	}
 	if elected := h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn; h.Cause != "" && !elected {
-		return happening{h, causeOf(serverstate.LeaverOf(h.Event)).Class}
+		return eventRow{h, causeOf(serverstate.LeaverOf(h.Event)).Class}
 	}
-	return happening{h, string(h.Tone)}
+	return eventRow{h, string(h.Tone)}
 }
 
-// topicNames are the names of the topics that people call otherwise than the API does.
+// topicNames holds the topics whose labels differ from their names in the API.
 var topicNames = map[apitypes.Topic]string{
 	apitypes.TopicWork: "switches and procedures", apitypes.TopicAnomaly: "problems",
 }
 
-// TopicName gives the name of a topic in the filter.
+// TopicName returns a topic's label in the filter.
 func (eventList) TopicName(t apitypes.Topic) string { return cmp.Or(topicNames[t], string(t)) }
 
-// eventList is the events of a page.
+// eventList is a page of events.
 type eventList struct {
 	Topics []apitypes.Topic
-	Rows   []happening
+	Rows   []eventRow
 	Paging paging
 	// CutTo is the limit on events if it has been reached, and otherwise 0.
 	CutTo int
 }
 
-// Events gives what happened, the latest first. If the chart is zoomed, it gives only what the chart shows.
+// Events returns a page of events, the latest first. If the chart is zoomed, it returns only those in its range.
 func (v *pageView) Events() eventList {
 	sought, about := v.sought(), apitypes.Topic(v.Ask("topic"))
 	c := &chart{At: v.now}
-	v.frame(c, v.end())
-	var all []happening
-	for _, h := range slices.Backward(happenings(v.board.l, v.Cluster, time.Time{})) {
-		all = append(all, newHappening(h))
+	v.setRange(c, v.end())
+	var all []eventRow
+	for _, h := range slices.Backward(clusterEvents(v.board.l, v.Cluster, time.Time{})) {
+		all = append(all, newEventRow(h))
 	}
-	rows, p := paged(v, "part", all, func(h happening) bool {
+	rows, p := paged(v, "part", all, func(h eventRow) bool {
 		inChart := c.Span != "" || !h.Time.Before(c.From) && !h.Time.After(c.To)
 		return inChart && (about == "" || h.Topic == about) &&
 			contains(h.Words+" "+h.Subject+" "+h.Change+" "+h.Why()+" "+h.Note, sought)
@@ -328,7 +330,7 @@ func (v *pageView) Events() eventList {
 	return list
 }
 
-// After is the moment right after it, which shows what it has done.
-func (h happening) After() string {
+// After returns the moment just after the event, at which its effect is visible.
+func (h eventRow) After() string {
 	return h.Time.Add(time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
 }

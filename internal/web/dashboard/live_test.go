@@ -20,7 +20,7 @@ import (
 func (r *rig) have(page string) string {
 	b := newBoard(r.l, Options{})
 	v := b.view(r.t.Context(), pageAt(page), nil)
-	cards, err := v.draw(slices.Concat(always, v.cards()))
+	cards, err := v.draw(slices.Concat(commonCards, v.cards()))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -219,7 +219,7 @@ func TestHaveIsOnlyCompared(t *testing.T) {
 			}
 		}
 	}
-	cards := []drawn{{ID: "a", Hash: "1"}, {ID: "b", Hash: "2"}}
+	cards := []renderedCard{{ID: "a", Hash: "1"}, {ID: "b", Hash: "2"}}
 	if got := parseHave(formatHave(cards)); !slices.Equal(got, cards) {
 		t.Errorf("%v became %v", cards, got)
 	}
@@ -228,7 +228,7 @@ func TestHaveIsOnlyCompared(t *testing.T) {
 func TestACrowdTakesTurns(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
 		var all []*reader
-		for range crowdSize + 1 {
+		for range maxParallelUpdates + 1 {
 			r.hides("/", "take turns")
 			to, stop := r.listen("/live?page=", "")
 			defer stop()
@@ -237,7 +237,7 @@ func TestACrowdTakesTurns(t *testing.T) {
 		}
 		r.shows("/", "take turns")
 		r.pass(3 * time.Second)
-		for i, to := range all[:crowdSize] {
+		for i, to := range all[:maxParallelUpdates] {
 			if got := sent(to.read(t)); got["state"] != 1 {
 				t.Errorf("page %d got the cards %v; want the notice once", i, got)
 			}

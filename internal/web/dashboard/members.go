@@ -17,8 +17,8 @@ func (v *pageView) Members() *apitypes.Members {
 	return v.members
 }
 
-// problems returns the cluster's findings together with the quorum's own, as `hquorum doctor` lists them.
-func (v *pageView) problems() *doctor.Anomalies {
+// allFindings returns the cluster's findings together with the quorum's own, as `hquorum doctor` lists them.
+func (v *pageView) allFindings() *doctor.Anomalies {
 	all := *v.assessment()
 	if m := v.Members(); m != nil {
 		all.Rows, all.Silenced = slices.Concat(m.Problems, all.Rows), slices.Concat(m.Silenced, all.Silenced)
@@ -27,7 +27,7 @@ func (v *pageView) problems() *doctor.Anomalies {
 	return &all
 }
 
-// MemberAlarm returns the worst problem of the quorum itself, which the other pages show in a banner, or nil.
+// MemberAlarm returns the worst finding about the quorum itself, which the other pages show in a banner, or nil.
 func (v *pageView) MemberAlarm() *doctor.Anomaly {
 	m := v.Members()
 	if m == nil || len(m.Problems) == 0 || m.Problems[0].Severity == doctor.Info || v.Page.path == "quorum" {

@@ -18,7 +18,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
-// oneDown is a Census of three members, of which one is down.
+// oneDown is a monitor.PeerStatus with three members, of which one is down.
 type oneDown struct{ monitor.PeerStatus }
 
 func (oneDown) Membership() *membership.Membership {

@@ -17,22 +17,23 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// fewRows is how many rows the overview shows of anomalies and departures, which have
-// pages of their own.
+// This file supplies the data of the overview's cards. Some of them also appear on other pages.
+
+// fewRows is how many findings and departures the overview shows. Both have their own pages.
 const fewRows = 4
 
-// tenure is about the active master, who waits, and who was before.
-type tenure struct {
-	Term    *hbasemodel.Term // the active master's, nil where it is not known
+// masterCard holds the terms of the active master and its predecessors, and the backup masters.
+type masterCard struct {
+	Term    *hbasemodel.Term // the active master's; nil if it is not known
 	Past    []*hbasemodel.Term
 	Backups []*hbasemodel.Master
-	// Troubles says why masters do not serve, by their full names.
+	// Troubles holds why masters do not serve, by full server name.
 	Troubles map[string]serverstate.Trouble
 }
 
-// Master is for the card of that name.
-func (v *pageView) Master() tenure {
-	t := tenure{Past: v.Snapshot.Terms.Rows, Troubles: serverstate.MasterTroubles(v.Snapshot, v.knownSessions())}
+// Master returns the data of the card "master".
+func (v *pageView) Master() masterCard {
+	t := masterCard{Past: v.Snapshot.Terms.Rows, Troubles: serverstate.MasterTroubles(v.Snapshot, v.knownSessions())}
 	if len(t.Past) > 0 && t.Past[0].Until.IsZero() {
 		t.Term, t.Past = t.Past[0], t.Past[1:]
 	}
@@ -40,20 +41,20 @@ func (v *pageView) Master() tenure {
 	return t
 }
 
-// findings are what is wrong with the cluster, with the rows that the page shows.
+// findings holds the cluster's findings, and the rows that the page shows.
 type findings struct {
 	*doctor.Anomalies
 	*pageView
 	Tally           doctor.Tally
 	Problems, Shown []report.Problem
 	Paging          paging
-	Rules, Skipped  int // how many were examined, and how many not
+	Rules, Skipped  int // how many rules were evaluated, and how many were not
 	Gaps            []doctor.Gap
 }
 
-// Findings gives the worst of what is wrong on the overview, and a page of it elsewhere.
+// Findings returns the worst findings for the overview, and a page of findings elsewhere.
 func (v *pageView) Findings() findings {
-	a := v.problems()
+	a := v.allFindings()
 	f := findings{
 		Anomalies: a, pageView: v, Tally: report.Tally(a.Rows), Problems: report.Problems(a.Rows),
 		Skipped: doctor.Blind(a.NotExamined), Gaps: doctor.Gaps(a.NotExamined),
@@ -67,17 +68,17 @@ func (v *pageView) Findings() findings {
 	return f
 }
 
-// Departures gives the servers that left together: the latest on the overview, region servers on their page, and
-// all on the timeline.
+// Departures returns groups of servers that left together: the latest ones on the overview, only region servers on
+// their page, and all on the timeline.
 func (v *pageView) Departures() part[*apitypes.Loss] {
 	all := v.Snapshot.Departures
-	leavers := all.Rows
+	departed := all.Rows
 	if sought := v.sought(); v.Page.path == "servers" {
-		leavers = slices.DeleteFunc(slices.Clone(leavers), func(l *hbasemodel.Leaver) bool {
+		departed = slices.DeleteFunc(slices.Clone(departed), func(l *hbasemodel.Leaver) bool {
 			return l.Role != hbasemodel.RoleRegionServer || !contains(l.Name, sought)
 		})
 	}
-	losses := incident.Losses(v.Snapshot, leavers, v.knownSessions())
+	losses := incident.Losses(v.Snapshot, departed, v.knownSessions())
 	if v.Page.path == "" {
 		return part[*apitypes.Loss]{Keeping: all.Keeping, Rows: losses[:min(len(losses), fewRows)]}
 	}
@@ -91,7 +92,7 @@ type stateCount struct {
 	Count int
 }
 
-// stateOf gives a table's state as it is shown and filtered by.
+// stateOf returns a table's state, as the page shows it and the filter matches it.
 func stateOf(t *hbasemodel.Table) string {
 	if t.Origin.Err != nil {
 		return "unreadable"
@@ -99,7 +100,7 @@ func stateOf(t *hbasemodel.Table) string {
 	return t.State.String()
 }
 
-// TableCounts counts tables by their state, the most first.
+// TableCounts counts the tables by state, the most frequent state first.
 func (v *pageView) TableCounts() []stateCount {
 	counts := map[string]int{}
 	for _, t := range v.Snapshot.Tables.Rows {
@@ -113,7 +114,7 @@ func (v *pageView) TableCounts() []stateCount {
 	return all
 }
 
-// IdleTables are those that are not in service.
+// IdleTables returns the tables that are not enabled, or whose state is unreadable.
 func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
 	for _, t := range v.Snapshot.Tables.Rows {
 		if t.State != payload.TableEnabled || t.Origin.Err != nil {
@@ -123,7 +124,7 @@ func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
 	return idle
 }
 
-// Unread says what ACLs hide, or returns "".
+// Unread describes what ACLs hide, or returns "".
 func (v *pageView) Unread() string {
 	if c := v.Headline(); c != nil {
 		return cmp.Or(serverstate.Unread(c), v.State.Hidden)
@@ -170,7 +171,8 @@ func (v *pageView) isEmpty(card string) bool {
 	return false
 }
 
-// SinceLoss gives the shortest period of the incident page that includes the latest departure, as far as one does.
+// SinceLoss returns the shortest preset period of the incident page that includes the latest departure, or the longest
+// if none does.
 func (v *pageView) SinceLoss() string {
 	if v.now.Sub(v.Snapshot.Departures.Rows[0].Left) < 30*time.Minute {
 		return "1h"
@@ -181,7 +183,7 @@ func (v *pageView) SinceLoss() string {
 	return "24h"
 }
 
-// Census returns the latest count of the regions, or nil if there is no current one.
+// Census returns the latest region counts, or nil if they are out of date.
 func (v *pageView) Census() *hbasemodel.Census {
 	if v.Verdict().Regions == nil {
 		return nil
@@ -202,10 +204,10 @@ var faultWords = map[hbasemodel.RegionFault]string{
 	hbasemodel.RegionMissing:      "missing from hbase:meta",
 }
 
-// describeFault says why regions are unavailable.
+// describeFault returns the label for the reason why regions are unavailable.
 func describeFault(f hbasemodel.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
 
-// RegionsOf says how the regions of a table are. It returns nil for a table that is not enabled.
+// RegionsOf returns labels for the state of a table's regions. It returns nil for a table that is not enabled.
 func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
 	census := v.Census()
 	switch {

@@ -37,7 +37,7 @@ func TestOverviewShowsTheLoss(t *testing.T) {
 	})
 }
 
-func TestProse(t *testing.T) {
+func TestProseShowsCommandsAsEscapedCode(t *testing.T) {
 	got := prose("Run `a <b>` at 2026-03-01T03:12:00Z.")
 	const want = `Run <code>a &lt;b&gt;</code> at 2026-03-01T03:12:00Z.`
 	if got != want {
@@ -224,7 +224,7 @@ func TestProbablyDeadServerIsNotUp(t *testing.T) {
 
 // HBase 3 has no znodes for its tables and queues. The pages show what its master reports, and never a zero before it
 // has answered.
-func TestInventory(t *testing.T) {
+func TestHBase3TablesAndQueuesComeFromTheMaster(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) {
 		q.Write("/hbase/hbaseid", payload.ClusterID{ID: "a"}, 0)
 		q.Write("/hbase/running", payload.NewClusterUp(time.Now()), 0)

@@ -12,84 +12,121 @@ import (
 	"time"
 )
 
+// This file lists the pages with their cards, and renders cards to HTML.
+
 // page is one of the dashboard's pages.
 type page struct {
-	path  string // below the dashboard's own, "" for the overview
+	path  string // relative to the dashboard's root; "" for the overview
 	title string
-	short string // for a phone
-	key   string // with g before it, opens the page
+	short string // the title on a phone
+	key   string // the keyboard shortcut, typed after g
 	// cards are the ids of the page's parts, which are also the names of their templates.
 	cards []string
-	// whole: the page is of the quorum rather than of a cluster, and there is
-	// something to see where no cluster is.
-	whole bool
-	// below: the page that leads to this one, where none of the ways does; "" for the
-	// others.
-	below string
-	// beat is how often the page is looked at where nothing tells of a change, for
-	// what changes by itself: when a session was heard.
-	beat time.Duration
+	// quorumWide means that the page is about the quorum rather than a cluster, so it has content even without a
+	// cluster.
+	quorumWide bool
+	// parent is the path of the page that links to this one, if this one is not in the menu. Otherwise it is "".
+	parent string
+	// refresh is how often a stream redraws the page if no change is signalled. That updates values that change without
+	// an event, such as the last heartbeat of a session.
+	refresh time.Duration
 }
 
-// lively is how often what changes by itself is sent, calm is how often a stream
-// says that it is still there.
+// fastInterval is the refresh interval of pages whose values change without events. slowInterval is that of the other
+// pages, and the interval of a stream's heartbeats.
 const (
-	lively = 2 * time.Second
-	calm   = 10 * time.Second
+	fastInterval = 2 * time.Second
+	slowInterval = 10 * time.Second
 )
 
 var pages = []*page{
-	{path: "", title: "Overview", short: "Overview", key: "o", beat: lively, cards: []string{
+	{path: "", title: "Overview", short: "Overview", key: "o", refresh: fastInterval, cards: []string{
 		"verdict", "census", "meta", "anomalies", "grid", "departures", "master", "work", "replication-brief",
 		"tables-brief", "facts",
 	}},
-	{path: "servers", title: "Region servers", short: "Servers", key: "r", beat: lively, cards: []string{"grid", "departures", "draining", "servers"}},
-	{path: "incident", title: "Incident", short: "Incident", key: "i", beat: calm, cards: []string{"period", "incident"}},
-	{path: "timeline", title: "Timeline", short: "Timeline", key: "t", beat: calm, cards: []string{"chart", "events", "terms", "departures"}},
-	{path: "tables", title: "Tables", short: "Tables", key: "b", beat: calm, cards: []string{"tables", "namespaces"}},
-	{path: "replication", title: "Replication", short: "Replication", key: "p", beat: calm, cards: []string{"peers", "queues"}},
-	{path: "sessions", title: "Sessions", short: "Sessions", key: "s", beat: lively, whole: true, cards: []string{"roles", "sessions", "watches", "traffic"}},
-	{path: "quorum", title: "Quorum", short: "Quorum", key: "q", beat: lively, whole: true, cards: []string{"members", "member-events"}},
-	{path: "doctor", title: "Doctor", short: "Doctor", key: "d", beat: calm, cards: []string{"findings", "rules", "sizes"}},
-	{path: "znodes", title: "Znodes", short: "Znodes", key: "z", beat: lively, whole: true, cards: []string{
-		"tree", "znode", "changes", "watchers",
-	}},
-	{path: "others", title: "Other applications", short: "Others", key: "h", beat: calm, whole: true, cards: []string{"others"}},
-	{path: "table", title: "Table", below: "tables", beat: calm, cards: []string{"schema", "regions"}},
+	{
+		path: "servers", title: "Region servers", short: "Servers", key: "r", refresh: fastInterval,
+		cards: []string{"grid", "departures", "draining", "servers"},
+	},
+	{
+		path: "incident", title: "Incident", short: "Incident", key: "i", refresh: slowInterval,
+		cards: []string{"period", "incident"},
+	},
+	{
+		path: "timeline", title: "Timeline", short: "Timeline", key: "t", refresh: slowInterval,
+		cards: []string{"chart", "events", "terms", "departures"},
+	},
+	{
+		path: "tables", title: "Tables", short: "Tables", key: "b", refresh: slowInterval,
+		cards: []string{"tables", "namespaces"},
+	},
+	{
+		path: "replication", title: "Replication", short: "Replication", key: "p", refresh: slowInterval,
+		cards: []string{"peers", "queues"},
+	},
+	{
+		path: "sessions", title: "Sessions", short: "Sessions", key: "s", refresh: fastInterval, quorumWide: true,
+		cards: []string{"roles", "sessions", "watches", "traffic"},
+	},
+	{
+		path: "quorum", title: "Quorum", short: "Quorum", key: "q", refresh: fastInterval, quorumWide: true,
+		cards: []string{"members", "member-events"},
+	},
+	{
+		path: "doctor", title: "Doctor", short: "Doctor", key: "d", refresh: slowInterval,
+		cards: []string{"findings", "rules", "sizes"},
+	},
+	{
+		path: "znodes", title: "Znodes", short: "Znodes", key: "z", refresh: fastInterval, quorumWide: true,
+		cards: []string{"tree", "znode", "changes", "watchers"},
+	},
+	{
+		path: "others", title: "Other applications", short: "Others", key: "h", refresh: slowInterval, quorumWide: true,
+		cards: []string{"others"},
+	},
+	{path: "table", title: "Table", parent: "tables", refresh: slowInterval, cards: []string{"schema", "regions"}},
 }
 
-// headings are those of cards where the quorum, which is asked for them, does not answer.
+// headings holds the heading that a card gets if its query to the quorum fails.
 var headings = map[string]string{
 	"roles": "Sessions by role", "sessions": "Sessions", "watches": "Watches", "traffic": "Unusual clients", "tree": "Tree", "others": "Other applications",
 	"incident": "Incident", "changes": "Changes", "watchers": "Watchers",
 }
 
-// lost is shown for an address that is none, noTable for a table that is none, and noMoment for a moment of which
-// nothing is known.
+// notFound is shown for an unknown URL, noTable for an unknown table, and noMoment for a moment without data.
 var (
-	lost     = &page{path: "lost", title: "No such page", beat: calm, whole: true, cards: []string{"lost"}}
-	noTable  = &page{path: "no-table", title: "No such table", below: "tables", beat: calm, cards: []string{"no-table"}}
-	noMoment = &page{path: "no-moment", title: "No data for this time", beat: calm, whole: true, cards: []string{"no-moment"}}
-	// emptyTimeline keeps the chart where nothing is known of a moment, or there was no cluster then.
+	notFound = &page{
+		path: "lost", title: "No such page", refresh: slowInterval, quorumWide: true,
+		cards: []string{"lost"},
+	}
+	noTable = &page{
+		path: "no-table", title: "No such table", parent: "tables", refresh: slowInterval,
+		cards: []string{"no-table"},
+	}
+	noMoment = &page{
+		path: "no-moment", title: "No data for this time", refresh: slowInterval, quorumWide: true,
+		cards: []string{"no-moment"},
+	}
+	// emptyTimeline still shows the chart if there is no data for a moment, or there was no cluster then.
 	emptyTimeline = &page{
-		path: "empty-timeline", title: "Timeline", below: "timeline", beat: calm, whole: true,
+		path: "empty-timeline", title: "Timeline", parent: "timeline", refresh: slowInterval, quorumWide: true,
 		cards: []string{"no-moment", "chart"},
 	}
 )
 
-// Where a page is of a cluster and there is none, this is shown instead.
+// A page about a cluster shows these cards instead if there is no cluster.
 var (
-	waiting = []string{"loading"}
-	deleted = []string{"verdict", "anomalies"}
-	nothing = []string{"empty", "roles"}
+	loadingCards = []string{"loading"}
+	deletedCards = []string{"verdict", "anomalies"}
+	emptyCards   = []string{"empty", "roles"}
 )
 
-// always are the cards that every page has, in the order in which they stand on it.
-var always = []string{"nav", "headline", "state"}
+// commonCards are the cards that every page has, in their order on the page.
+var commonCards = []string{"nav", "headline", "state"}
 
-// pageAt gives the page with a path, nil for none.
+// pageAt returns the page with the given path, or nil.
 func pageAt(path string) *page {
-	for _, p := range append([]*page{lost, noTable, noMoment, emptyTimeline}, pages...) {
+	for _, p := range append([]*page{notFound, noTable, noMoment, emptyTimeline}, pages...) {
 		if p.path == path {
 			return p
 		}
@@ -97,28 +134,27 @@ func pageAt(path string) *page {
 	return nil
 }
 
-// drawn is a card as HTML.
-type drawn struct {
+// renderedCard is a card as HTML.
+type renderedCard struct {
 	ID   string        `json:"id"`
 	Hash string        `json:"hash"`
 	HTML template.HTML `json:"html"` // what is inside the card's element; a template's output
 }
 
-// unanswered is an error that is shown in the place of a card, since the quorum did not
-// answer what the card asks it.
-type unanswered struct{ error }
+// cardError is an error that is shown in place of a card, because the card's query to the quorum has failed.
+type cardError struct{ error }
 
-// answered makes the error of a question one that is shown.
-func answered[A any](answer A, err error) (A, error) {
+// asCardError wraps the error of a query in a cardError.
+func asCardError[A any](answer A, err error) (A, error) {
 	if err != nil {
-		err = unanswered{err}
+		err = cardError{err}
 	}
 	return answer, err
 }
 
 // render writes the whole page.
 func (v *pageView) render(w io.Writer) error {
-	outer, err := v.draw(always)
+	outer, err := v.draw(commonCards)
 	if err != nil {
 		return err
 	}
@@ -126,27 +162,27 @@ func (v *pageView) render(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	byID := make(map[string]drawn, len(outer))
+	byID := make(map[string]renderedCard, len(outer))
 	for _, d := range outer {
 		byID[d.ID] = d
 	}
 	return templates.ExecuteTemplate(w, "page", struct {
 		*pageView
-		Outer map[string]drawn
-		Inner []drawn
+		Outer map[string]renderedCard
+		Inner []renderedCard
 	}{v, byID, inner})
 }
 
 // draw renders cards.
-func (v *pageView) draw(ids []string) ([]drawn, error) {
-	all := make([]drawn, 0, len(ids))
+func (v *pageView) draw(ids []string) ([]renderedCard, error) {
+	all := make([]renderedCard, 0, len(ids))
 	for _, id := range ids {
 		var revision string
 		if isCostly(id) && !v.IsPast() { // first, so that a change during the drawing outdates the card
 			revision = v.revision(id)
 		}
 		if v.isEmpty(id) {
-			all = append(all, drawn{ID: id, Hash: cmp.Or(revision, hash(nil))})
+			all = append(all, renderedCard{ID: id, Hash: cmp.Or(revision, hash(nil))})
 			continue
 		}
 		name := id
@@ -154,26 +190,25 @@ func (v *pageView) draw(ids []string) ([]drawn, error) {
 			name, revision = "deferred", revision+deferredMark
 		}
 		html, err := execute(name, v)
-		if problem := (unanswered{}); errors.As(err, &problem) {
+		if problem := (cardError{}); errors.As(err, &problem) {
 			html, err = execute("problem", struct{ Card, Problem string }{cmp.Or(headings[id], id), problem.Error()})
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the card %s: %w", id, err)
 		}
-		all = append(all, drawn{ID: id, Hash: cmp.Or(revision, hash([]byte(html))), HTML: html})
+		all = append(all, renderedCard{ID: id, Hash: cmp.Or(revision, hash([]byte(html))), HTML: html})
 	}
 	return all, nil
 }
 
-// execute gives what a template writes.
+// execute returns a template's output.
 func execute(name string, data any) (template.HTML, error) {
 	var out bytes.Buffer
 	err := templates.ExecuteTemplate(&out, name, data)
 	return template.HTML(bytes.TrimSpace(out.Bytes())), err
 }
 
-// hash tells two contents apart. It keeps nobody from making two that are alike,
-// which would only be shown late.
+// hash detects changes of content. It is not collision-resistant, but a collision would only delay an update.
 func hash(body []byte) string {
 	h := fnv.New64a()
 	_, _ = h.Write(body) // never fails

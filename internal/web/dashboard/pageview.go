@@ -18,6 +18,9 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
+// This file holds pageView, the data of one request, with the methods that all pages share: links, the header, and the
+// error for a moment that cannot be shown.
+
 // pageView is the data of one request for a page. The templates of the page's cards use its fields and methods.
 type pageView struct {
 	ctx   context.Context
@@ -28,7 +31,7 @@ type pageView struct {
 	now             time.Time
 	// lastEvent is the ID of the present's last event, from before anything else was read.
 	lastEvent uint64
-	// refused says why the requested moment cannot be shown. It is zero for most requests.
+	// refused is why the requested moment cannot be shown. It is zero for most requests.
 	refused refusal
 	// complete means that the request asks for deferred cards too.
 	complete bool
@@ -90,13 +93,13 @@ func (v *pageView) knows(parent string) bool {
 func (v *pageView) cards() []string {
 	switch {
 	case v.Snapshot != nil && v.Snapshot.Cluster.Deleted() && v.Page.path == "":
-		return deleted
-	case v.Snapshot != nil || v.Page.whole:
+		return deletedCards
+	case v.Snapshot != nil || v.Page.quorumWide:
 		return v.Page.cards
 	case v.State.Phase != monitor.Watching && v.Observed.At.IsZero():
-		return waiting
+		return loadingCards
 	default:
-		return nothing
+		return emptyCards
 	}
 }
 
@@ -132,11 +135,11 @@ func (v *pageView) link(path string, q url.Values) string {
 
 // addressOf returns the relative URL of the page with a path. Error pages have none, and map to the page above.
 func addressOf(path string) string {
-	if path == "" || path == lost.path || path == noMoment.path {
+	if path == "" || path == notFound.path || path == noMoment.path {
 		return "./"
 	}
 	if path == emptyTimeline.path {
-		return emptyTimeline.below
+		return emptyTimeline.parent
 	}
 	return path
 }
@@ -164,7 +167,7 @@ func (v *pageView) Several() bool { return len(v.Clusters) > 1 }
 func (v *pageView) Now() int64 { return v.now.UnixMilli() }
 
 // Path returns the page's path or, for a subpage, the path of the page above. Title returns the page's title.
-func (v *pageView) Path() string  { return cmp.Or(v.Page.below, v.Page.path) }
+func (v *pageView) Path() string  { return cmp.Or(v.Page.parent, v.Page.path) }
 func (v *pageView) Title() string { return v.Page.title }
 
 // Class names the page's layout.
@@ -173,7 +176,8 @@ func (v *pageView) Class() string { return cmp.Or(v.Page.path, "overview") }
 // Then returns a link to the page as it was at a moment.
 func (v *pageView) Then(moment string) string { return v.with("at", moment) }
 
-// Place returns the parameters that say what the page shows, such as a znode or a filter, but not when.
+// Place returns the parameters that select what the page shows, such as a znode or a filter, without those that select
+// the time.
 func (v *pageView) Place() url.Values {
 	q := maps.Clone(v.query)
 	for _, name := range []string{"at", "since", "zone", "page", "have"} {
@@ -203,58 +207,58 @@ func (v *pageView) IsPast() bool {
 	return v.board.l.Latest().IsPast() || v.board.l.IsPast() && v.query.Has("at")
 }
 
-// way is what the links to a page need.
-type way struct{ Path, Name, Short, Key string }
+// navLink is an entry of the menu.
+type navLink struct{ Path, Name, Short, Key string }
 
-// Ways gives the pages to choose from.
-func (v *pageView) Ways() []way {
-	all := make([]way, 0, len(pages))
+// Ways returns the entries of the menu.
+func (v *pageView) Ways() []navLink {
+	all := make([]navLink, 0, len(pages))
 	for _, p := range pages {
-		if p.below == "" {
-			all = append(all, way{p.path, p.title, p.short, p.key})
+		if p.parent == "" {
+			all = append(all, navLink{p.path, p.title, p.short, p.key})
 		}
 	}
 	return all
 }
 
-// Tallies counts what is wrong in each cluster, by its parent.
+// Tallies counts each cluster's findings, by parent znode.
 func (v *pageView) Tallies() map[string]doctor.Tally {
 	tallies := make(map[string]doctor.Tally, len(v.Clusters))
 	for _, c := range v.Clusters {
-		if a, err := v.board.l.Anomalies(c.Parent); err == nil { // else it went this moment
+		if a, err := v.board.l.Anomalies(c.Parent); err == nil { // otherwise it has just been removed
 			tallies[c.Parent] = report.Tally(a.Rows)
 		}
 	}
 	return tallies
 }
 
-// Badges counts the problems that the page Doctor lists.
-func (v *pageView) Badges() doctor.Tally { return report.Tally(v.problems().Rows) }
+// Badges counts the findings that the Doctor page lists.
+func (v *pageView) Badges() doctor.Tally { return report.Tally(v.allFindings().Rows) }
 
-// Gone says that the quorum is away, and what is shown was seen last.
+// Gone reports whether the quorum is unreachable, so that the page shows its last known state.
 func (v *pageView) Gone() bool { return v.State.Phase == monitor.Gone }
 
-// Blind says that the findings may be out of date.
+// Blind reports whether the findings may be out of date.
 func (v *pageView) Blind() bool { return v.Gone() || v.State.Stale }
 
-// Headline gives the cluster that the page is of, nil for none.
+// Headline returns the cluster that the page is about, or nil.
 func (v *pageView) Headline() *hbasemodel.Cluster {
-	if v.Snapshot == nil || v.Page.whole {
+	if v.Snapshot == nil || v.Page.quorumWide {
 		return nil
 	}
 	return v.Snapshot.Cluster
 }
 
-// assessment returns the cluster's findings and verdict. All cards of a page get the same.
+// assessment returns the cluster's findings and verdict. All cards of a page get the same result.
 func (v *pageView) assessment() *doctor.Anomalies {
 	if v.assessed == nil {
-		found, _ := v.board.l.Anomalies(v.Cluster) // nil if the cluster went this moment
+		found, _ := v.board.l.Anomalies(v.Cluster) // nil if the cluster has just been removed
 		v.assessed = cmp.Or(found, &doctor.Anomalies{})
 	}
 	return v.assessed
 }
 
-// Verdict says whether the cluster is healthy.
+// Verdict returns the doctor's verdict on the cluster.
 func (v *pageView) Verdict() doctor.Verdict { return v.assessment().Verdict }
 
 // Level is the class of the verdict: good, warning, critical, or unknown.
@@ -295,7 +299,7 @@ func (v *pageView) Refusal() template.HTML {
 	if !is {
 		return template.HTML(template.HTMLEscapeString(v.refused.why.Error()))
 	}
-	// Such a message has only our own words, so there is nothing to escape.
+	// Such a message contains no user input, so there is nothing to escape.
 	return template.HTML(dated.Words(func(t time.Time) string { return string(timeTag("moment", t)) }))
 }
 

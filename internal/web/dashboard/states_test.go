@@ -124,7 +124,7 @@ func TestLongLists(t *testing.T) {
 		r.shows("/znodes?path=/hbase/table", "more: filter to find them")
 		r.shows("/znodes?path=/hbase/table&q=table19999", ">table19999<")
 		r.shows("/znodes?path=/hbase/table/table19999", ">table19999<", "table table19999")
-		if n := strings.Count(r.page("/znodes?path=/hbase/table"), "role=\"treeitem\""); n > mostChildren+20 {
+		if n := strings.Count(r.page("/znodes?path=/hbase/table"), "role=\"treeitem\""); n > maxChildren+20 {
 			t.Errorf("the tree shows %d znodes", n)
 		}
 		if n := len(r.page("/tables")); n > 200<<10 {

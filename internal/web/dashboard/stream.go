@@ -33,8 +33,8 @@ type update struct {
 	Now int64 `json:"now"`
 	// Cards are those that changed; Whole says that they are all there are, in this
 	// order: the page is another one than before.
-	Cards []drawn `json:"cards,omitempty"`
-	Whole bool    `json:"whole,omitempty"`
+	Cards []renderedCard `json:"cards,omitempty"`
+	Whole bool           `json:"whole,omitempty"`
 	// Outdated means that the browser must fetch the page again, for its costly cards.
 	Outdated bool `json:"outdated,omitempty"`
 	// Figures are for the bars.
@@ -48,7 +48,7 @@ type stream struct {
 	w     http.ResponseWriter
 	rc    *http.ResponseController
 	// have are the cards that the reader has, with their hashes.
-	have []drawn
+	have []renderedCard
 	// ready is when a card may be sent again.
 	ready map[string]time.Time
 	// counted is when figures were sent last, sent is when anything was.
@@ -103,7 +103,7 @@ func (s *stream) run(r *http.Request) error {
 		if err != nil {
 			return err
 		}
-		wait := min(s.page.beat, s.untilHeartbeat())
+		wait := min(s.page.refresh, s.untilHeartbeat())
 		if late > 0 {
 			wait = min(wait, late)
 		}
@@ -114,7 +114,7 @@ func (s *stream) run(r *http.Request) error {
 }
 
 // untilHeartbeat returns how long the stream may stay silent. Only sending extends that.
-func (s *stream) untilHeartbeat() time.Duration { return calm - time.Since(s.sent) }
+func (s *stream) untilHeartbeat() time.Duration { return slowInterval - time.Since(s.sent) }
 
 // await returns when something changed, or after the wait. The error is ctx's.
 func await(ctx context.Context, next func(context.Context) error, wait time.Duration) error {
@@ -135,8 +135,10 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 	}
 	defer end()
 	v := s.board.view(ctx, s.page, r.URL.Query())
-	all := slices.Concat(always, v.cards())
-	u := update{Now: v.now.UnixMilli(), Whole: !slices.EqualFunc(s.have, all, func(d drawn, id string) bool { return d.ID == id })}
+	all := slices.Concat(commonCards, v.cards())
+	u := update{Now: v.now.UnixMilli(), Whole: !slices.EqualFunc(s.have, all, func(d renderedCard, id string) bool {
+		return d.ID == id
+	})}
 	cards, err := v.draw(slices.DeleteFunc(slices.Clone(all), isCostly))
 	if err != nil {
 		return 0, err
@@ -145,13 +147,13 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 	if u.Whole {
 		for i, id := range all {
 			if isCostly(id) { // empty until it is fetched
-				cards = slices.Insert(cards, i, drawn{ID: id})
+				cards = slices.Insert(cards, i, renderedCard{ID: id})
 			}
 		}
 		u.Cards, s.have = cards, cards
 	} else {
 		for _, c := range cards {
-			have := &s.have[slices.IndexFunc(s.have, func(d drawn) bool { return d.ID == c.ID })]
+			have := &s.have[slices.IndexFunc(s.have, func(d renderedCard) bool { return d.ID == c.ID })]
 			if have.Hash == c.Hash {
 				continue
 			}
@@ -160,14 +162,16 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 				continue
 			}
 			s.ready[c.ID] = now.Add(time.Duration(len(c.HTML)) * time.Second / throughput)
-			*have = drawn{ID: c.ID, Hash: c.Hash}
+			*have = renderedCard{ID: c.ID, Hash: c.Hash}
 			u.Cards = append(u.Cards, c)
 		}
 	}
-	if now.Sub(s.counted) >= lively-together || u.Whole || hasBars(u.Cards) {
+	if now.Sub(s.counted) >= fastInterval-together || u.Whole || hasBars(u.Cards) {
 		u.Figures, s.counted = v.figures(cards), now
 	}
-	u.Outdated = slices.ContainsFunc(s.have, func(d drawn) bool { return isCostly(d.ID) && d.Hash != v.revision(d.ID) })
+	u.Outdated = slices.ContainsFunc(s.have, func(d renderedCard) bool {
+		return isCostly(d.ID) && d.Hash != v.revision(d.ID)
+	})
 	if len(u.Cards)+len(u.Figures) == 0 && u.Outdated == s.outdated && s.untilHeartbeat() > together {
 		return late, nil
 	}
@@ -175,8 +179,10 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 }
 
 // hasBars says that bars were sent anew, which need their figures.
-func hasBars(cards []drawn) bool {
-	return slices.ContainsFunc(cards, func(c drawn) bool { return c.ID == "grid" || c.ID == "sessions" || c.ID == "servers" })
+func hasBars(cards []renderedCard) bool {
+	return slices.ContainsFunc(cards, func(c renderedCard) bool {
+		return c.ID == "grid" || c.ID == "sessions" || c.ID == "servers"
+	})
 }
 
 // update sends one, empty as the sign that the stream lives.
@@ -205,7 +211,7 @@ func (s *stream) send(text []byte) error {
 }
 
 // formatHave writes the ids and hashes of cards, parseHave reads them.
-func formatHave(cards []drawn) string {
+func formatHave(cards []renderedCard) string {
 	parts := make([]string, 0, len(cards))
 	for _, c := range cards {
 		parts = append(parts, c.ID+"."+c.Hash)
@@ -213,11 +219,11 @@ func formatHave(cards []drawn) string {
 	return strings.Join(parts, "~")
 }
 
-func parseHave(text string) []drawn {
-	var cards []drawn
+func parseHave(text string) []renderedCard {
+	var cards []renderedCard
 	for part := range strings.SplitSeq(text, "~") {
 		if id, hash, ok := strings.Cut(part, "."); ok {
-			cards = append(cards, drawn{ID: id, Hash: hash})
+			cards = append(cards, renderedCard{ID: id, Hash: hash})
 		}
 	}
 	return cards

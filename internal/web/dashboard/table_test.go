@@ -134,9 +134,9 @@ func TestTableIsNotPolled(t *testing.T) {
 	h.Stock(sourcetest.Server(1), sourcetest.Server(1))
 	b, _ := tabled(t, h)
 	page := see(t, b, "name=orders", http.StatusOK)
-	var have []drawn
+	var have []renderedCard
 	for _, m := range regexp.MustCompile(`<section id="([a-z-]+)"[^>]* data-hash="([^"]+)"`).FindAllStringSubmatch(page, -1) {
-		have = append(have, drawn{ID: m[1], Hash: m[2]})
+		have = append(have, renderedCard{ID: m[1], Hash: m[2]})
 	}
 	scans, questions := h.Asked()
 	if scans != 1 || questions != 2 || len(have) != 5 {

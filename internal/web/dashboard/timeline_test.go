@@ -28,7 +28,7 @@ func TestHappenings(t *testing.T) {
 		{hbasemodel.Event{Kind: hbasemodel.ClusterUp, Cluster: "/hbase"}, "/hbase", "", "good"},
 		{hbasemodel.Event{Kind: "new-kind", Cluster: "/hbase"}, "/hbase", "", "plain"},
 	} {
-		if h := newHappening(incident.Describe(c.event)); h.Subject != c.subject || h.Change != c.change ||
+		if h := newEventRow(incident.Describe(c.event)); h.Subject != c.subject || h.Change != c.change ||
 			h.Sign != c.sign || h.Words == "" {
 			t.Errorf("%+v is shown as %q %q %q %q", c.event, h.Words, h.Subject, h.Change, h.Sign)
 		}

@@ -21,12 +21,13 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor"
 )
 
-// mostChildren is how many children of a znode the tree shows; a filter finds the
-// others.
-const mostChildren = 200
+// This file supplies the znode browser: the tree, the open znode, its recent changes, and the download of its data.
 
-// maxLevels is how many levels of a path the tree and the crumbs show one by one. Each repeats the path so far, so the
-// rest is a single step.
+// maxChildren is how many children of a znode the tree shows. A filter finds the others.
+const maxChildren = 200
+
+// maxLevels is how many levels of a path the tree and the breadcrumbs show one by one. Each level repeats the path so
+// far, so the remaining levels are shown as a single step.
 const maxLevels = 16
 
 // branch is a znode in the tree.
@@ -40,10 +41,10 @@ type branch struct {
 	Problem    string
 }
 
-// Leaf says that it is known to have no children.
+// Leaf reports whether the znode is known to have no children.
 func (b branch) Leaf() bool { return b.Open && len(b.Children)+b.Unshown == 0 }
 
-// ZnodePath gives the znode that is asked for.
+// ZnodePath returns the path of the requested znode.
 func (v *pageView) ZnodePath() string {
 	if p := v.Ask("path"); strings.HasPrefix(p, "/") {
 		return p
@@ -54,8 +55,8 @@ func (v *pageView) ZnodePath() string {
 	return "/"
 }
 
-// Filtered returns the znode whose children the filter is for. That is the open one, or its parent if it has no
-// children. It stays while there is a filter, so that the reader can open one match after the other.
+// Filtered returns the znode whose children the filter applies to. That is the open znode, or its parent if it has no
+// children. It stays the same while a filter is set, so that the reader can open one match after another.
 func (v *pageView) Filtered() string {
 	if in := v.Ask("in"); in != "" && v.sought() != "" {
 		return in
@@ -75,12 +76,12 @@ func (b branch) Link() string {
 	return b.To("znodes", "path", b.Path)
 }
 
-// read asks for a znode; for a page each is asked for once.
+// read returns a znode. It reads each znode only once for a page.
 func (v *pageView) read(path string) (*monitor.Znode, error) {
 	if r, ok := v.znodes[path]; ok {
 		return r.znode, r.err
 	}
-	ctx, cancel := v.asking(v.ctx)
+	ctx, cancel := v.withQueryTimeout(v.ctx)
 	defer cancel()
 	if v.znodes == nil {
 		v.znodes, v.readZnode = map[string]readZnode{}, monitor.Znodes(v.board.l)
@@ -95,10 +96,9 @@ type readZnode struct {
 	err   error
 }
 
-// Tree gives the way from the root to the znode that is asked for, and what is
-// beside it on the way.
+// Tree returns the path from the root to the requested znode, with the siblings at each level.
 func (v *pageView) Tree() (branch, error) {
-	if _, err := answered(v.read("/")); err != nil {
+	if _, err := asCardError(v.read("/")); err != nil {
 		return branch{}, err
 	}
 	return v.branch("/", "/", v.ZnodePath(), 1), nil
@@ -121,7 +121,7 @@ func (v *pageView) branch(path, name, goal string, level int) branch {
 	if sought := v.sought(); sought != "" && path == v.Filtered() {
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !contains(name, sought) })
 	}
-	shown := names[:min(len(names), mostChildren)]
+	shown := names[:min(len(names), maxChildren)]
 	b.Unshown = len(names) - len(shown)
 	if onward && next != "" && slices.Contains(z.Children, next) && !slices.Contains(shown, next) {
 		shown = append(slices.Clone(shown), next)
@@ -142,7 +142,7 @@ func (v *pageView) branch(path, name, goal string, level int) branch {
 	return b
 }
 
-// crumb is one step on the way to a znode.
+// crumb is one step of the breadcrumb trail to a znode.
 type crumb struct{ Path, Name string }
 
 func crumbs(path string) []crumb {
@@ -157,7 +157,7 @@ func crumbs(path string) []crumb {
 	return steps
 }
 
-// Znode gives a znode and what it means.
+// Znode returns the requested znode and its decoded content.
 func (v *pageView) Znode() any {
 	path := v.ZnodePath()
 	z, err := v.read(path)
@@ -200,7 +200,7 @@ func permissions(letters string) string {
 	return cmp.Or(strings.Join(all, ", "), "do nothing")
 }
 
-// indent writes a message over several lines, empty for one that says nothing.
+// indent formats a JSON message over several lines. It returns "" for an empty message.
 func indent(message json.RawMessage) string {
 	if len(message) == 0 || string(message) == "null" || string(message) == "{}" {
 		return ""
@@ -212,9 +212,9 @@ func indent(message json.RawMessage) string {
 	return out.String()
 }
 
-// dump lays out bytes that are told in hexadecimal.
+// dump converts a hexadecimal string to a hex dump.
 func dump(text string) string {
-	data, _ := hex.DecodeString(text) // lookout has written it
+	data, _ := hex.DecodeString(text) // the monitor has encoded it
 	return hex.Dump(data)
 }
 
@@ -233,7 +233,7 @@ func (v *pageView) Changes() (*apitypes.History, error) {
 	if v.readsRecent() {
 		recent, end, err := v.board.recent(v.ctx)
 		if err != nil {
-			return nil, unanswered{err}
+			return nil, cardError{err}
 		}
 		defer end()
 		l = recent
@@ -242,7 +242,7 @@ func (v *pageView) Changes() (*apitypes.History, error) {
 	if z, err := v.read(of.Path); err == nil {
 		of.Since = slices.MinFunc([]time.Time{v.now.Add(-24 * time.Hour), z.Stat.Mtime}, time.Time.Compare)
 	}
-	h, err := answered(l.History(v.ctx, of, maxChanges))
+	h, err := asCardError(l.History(v.ctx, of, maxChanges))
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-// Package query has the parameters that several routes of package api share. huma finds the fields of an embedded
+// Package params has the parameters that several routes of package api share. huma finds the fields of an embedded
 // struct only if its type is exported.
 //
 //nolint:lll // a struct tag cannot be wrapped
@@ -16,13 +16,12 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-// ClusterInput names a cluster. It and the other inputs are exported because huma finds
-// only such fields.
+// ClusterInput names a cluster.
 type ClusterInput struct {
 	Cluster string `path:"cluster" maxLength:"1024" doc:"the cluster's parent znode without its first slash, URL-escaped: hbase for /hbase, a%2Fb for /a/b" example:"hbase"` //nolint:lll // a tag
 }
 
-// Resolve refuses what is no path of a znode (huma.Resolver).
+// Resolve implements huma.Resolver. It refuses a cluster that is not a valid znode path.
 func (o *ClusterInput) Resolve(huma.Context) []error {
 	parent := o.Parent()
 	if parent != "/" && path.Clean(parent) == parent && !strings.ContainsFunc(parent, unicode.IsControl) {
@@ -41,7 +40,7 @@ type TableInput struct {
 	Table string `path:"table" maxLength:"1024" doc:"the table; with its namespace before a colon unless that is default" example:"orders"` //nolint:lll // a tag
 }
 
-// PageInput is how much is wanted of a long list that is sorted by name.
+// PageInput selects a page of a long list that is sorted by name.
 type PageInput struct {
 	Prefix string `query:"prefix" doc:"only names with this prefix"`
 	After  string `query:"after" doc:"only names after this one: next of the previous page"`
@@ -59,15 +58,15 @@ type EventsInput struct {
 	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"10000" doc:"the maximum length of a list; a stream has no limit"`                                                              //nolint:lll // a tag
 	Kind  []string  `query:"kind" doc:"only these kinds, separated by commas" example:"[\"master-elected\"]"`
 	Since time.Time `query:"since" doc:"only what happened from then on"`
-	// LastEventID is what a browser says when it comes back.
+	// LastEventID is the header that a browser sends when it reconnects.
 	LastEventID string `header:"Last-Event-ID" pattern:"^[0-9]{1,19}$" doc:"resume a stream after this id; overrides after"` //nolint:lll // a tag
 	Accept      string `header:"Accept" hidden:"true"`
 
-	// Parent is that of the cluster, empty for all.
+	// Parent is the cluster's parent znode, or empty for all clusters.
 	Parent string
 }
 
-// Wants says whether an event was asked for.
+// Wants reports whether an event matches the parameters.
 func (in *EventsInput) Wants(e *hbasemodel.Event) bool {
 	return (in.Parent == "" || e.Cluster == in.Parent) && !e.Time.Before(in.Since) &&
 		(len(in.Kind) == 0 || slices.Contains(in.Kind, string(e.Kind)))
