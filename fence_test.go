@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 )
 
-// TestFenceBehindJournal: etcd lags behind what clients are answered, but never with who is in office, which Go masters
-// compare.
+// With a journal, etcd lags behind the responses to clients. It must never lag on which master is active, because Go
+// masters compare that key in their transactions.
 func TestFenceBehindJournal(t *testing.T) {
 	q := start(t, hquorum.Options{})
 	s := must[*quorum.Session](t)(q.Session(t.Context()))

@@ -15,10 +15,9 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 )
 
-// Session begins a session. A master needs one of its own, and so does a region
-// server. It ends with Close, its own or the Quorum's, or when it expires; then begin
-// another. While the etcd is out of reach Session waits, and so does what is asked of a
-// session; the error is ctx's, with Health's inside, or ErrClosed.
+// Session starts a session. Each master and each region server needs its own. It ends when it or the Quorum is closed,
+// or when it expires; then start another one. While etcd is unreachable, Session waits, and so do the requests of a
+// session. The error is ctx's, wrapping that of Health, or ErrClosed.
 func (q *Quorum) Session(ctx context.Context) (*quorum.Session, error) {
 	if q.Err() != nil {
 		return nil, q.Err()
@@ -42,7 +41,8 @@ func (q *Quorum) Session(ctx context.Context) (*quorum.Session, error) {
 	return s, nil
 }
 
-// dial connects a session to the server, which has no sessions to give without its etcd.
+// dial connects a session to the server. It fails while etcd is unavailable, because the server cannot create sessions
+// then.
 func (q *Quorum) dial(ctx context.Context) (net.Conn, error) {
 	if err := q.Health(); err != nil {
 		return nil, err
@@ -50,11 +50,10 @@ func (q *Quorum) dial(ctx context.Context) (net.Conn, error) {
 	return q.server.Dial(ctx)
 }
 
-// Election makes a candidate for the office of the active master: Campaign waits for
-// its turn. Its term's Fence guards changes of the schema, and transactions of one's
-// own on Etcd. o.Server must be set. Client, Etcd, Prefix and Parent are the Quorum's unless
-// o sets them, and only Parent and Etcd may differ. The candidate is closed with the Quorum, but
-// whoever closes its session first closes it before. The error is election's, or matches
+// Election creates a candidate for active master, whose Campaign waits until it is elected. The Fence of its term
+// guards schema changes, and your own transactions on Etcd. o.Server must be set. Client, Etcd, Prefix and Parent
+// default to the Quorum's, and only Parent and Etcd may differ from them. The candidate is closed with the Quorum. If
+// you close its session yourself, close the candidate first. The error comes from package election, or matches
 // ErrSession or ErrOptions.
 func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Election, error) {
 	if o.Client != nil && o.Client != election.Client(s) {
@@ -74,9 +73,8 @@ func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Elec
 	return e, nil
 }
 
-// Register makes this process a region server. o.Server must be set, and o.Parent is the
-// Quorum's if it is empty. The registration is closed with the Quorum. The error is liveness',
-// or matches ErrSession.
+// Register registers this process as a region server. o.Server must be set, and o.Parent defaults to the Quorum's. The
+// registration is closed with the Quorum. The error comes from package liveness, or matches ErrSession.
 func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Options) (*liveness.Registration, error) {
 	if err := q.withClosers(s, func(closers) {}); err != nil {
 		return nil, err
@@ -89,7 +87,7 @@ func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Opt
 	unregister := func(r *liveness.Registration) {
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
-		_ = r.Close(ctx) // else its znode goes with the session
+		_ = r.Close(ctx) // on failure, its znode is deleted with the session
 	}
 	if err := closeWith(q, s, r, unregister); err != nil {
 		return nil, errors.Join(err, r.Close(ctx))
@@ -98,14 +96,13 @@ func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Opt
 	return r, nil
 }
 
-// Draining is the list of region servers that take no more regions.
+// Draining returns the list of region servers that take no more regions.
 func (q *Quorum) Draining(s *quorum.Session) liveness.Draining {
 	return liveness.Draining{Client: s, Parent: q.o.Parent}
 }
 
-// Watch tells how region servers come and go, and why. Each call makes another
-// Watcher, for one goroutine, that begins with those that are there and needs no
-// Close. o.Parent is the Quorum's if it is empty.
+// Watch reports when region servers join and leave, and why. Each call returns a new Watcher for one goroutine. It
+// starts with the servers that are registered now, and needs no Close. o.Parent defaults to the Quorum's.
 func (q *Quorum) Watch(o liveness.WatchOptions) *liveness.Watcher {
 	o.Parent = znodepaths.Parent(cmp.Or(o.Parent, q.o.Parent))
 	m, err := q.modelOf(o.Parent)
@@ -115,11 +112,12 @@ func (q *Quorum) Watch(o liveness.WatchOptions) *liveness.Watcher {
 	return liveness.Watch(m, o)
 }
 
-// closers holds what is to be called before a session is closed, by a weak pointer to what it closes.
+// closers holds the functions to call before a session is closed. Each key is a weak pointer to the object that its
+// function closes.
 type closers map[any]func()
 
-// closeWith has v closed before the session is, or when that has ended. It does not keep v alive: an election or a
-// registration that is at work has a goroutine for that.
+// closeWith arranges for v to be closed before the session is closed, or when the session has ended. It does not keep v
+// alive, because an active election or registration is kept alive by its own goroutine.
 func closeWith[T any](q *Quorum, s *quorum.Session, v *T, closeIt func(*T)) error {
 	key := weak.Make(v)
 	return q.withClosers(s, func(all closers) {
@@ -129,12 +127,12 @@ func closeWith[T any](q *Quorum, s *quorum.Session, v *T, closeIt func(*T)) erro
 			}
 		}
 		runtime.AddCleanup(v, func(s *quorum.Session) {
-			_ = q.withClosers(s, func(all closers) { delete(all, key) }) // or they went with the session
+			_ = q.withClosers(s, func(all closers) { delete(all, key) }) // it fails if the session has ended
 		}, s)
 	})
 }
 
-// withClosers lets change work on the closers of a session, unless that has ended.
+// withClosers calls change with a session's closers, under q.mu. It fails if the session has ended.
 func (q *Quorum) withClosers(s *quorum.Session, change func(closers)) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -149,7 +147,7 @@ func (q *Quorum) withClosers(s *quorum.Session, change func(closers)) error {
 	return nil
 }
 
-// closeSession closes what hangs on a session, and then the session.
+// closeSession runs a session's closers, and then closes the session.
 func (q *Quorum) closeSession(s *quorum.Session) {
 	q.mu.Lock()
 	functions := q.sessions[s]
@@ -161,7 +159,7 @@ func (q *Quorum) closeSession(s *quorum.Session) {
 	s.Close()
 }
 
-// closeSessions closes all sessions, once closed is set.
+// closeSessions closes all sessions. Call it after q.closed is set.
 func (q *Quorum) closeSessions() {
 	q.mu.Lock()
 	for s := range q.sessions {
