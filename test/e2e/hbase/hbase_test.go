@@ -1,7 +1,10 @@
 package hbase
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/hquorum/hquorum/internal/testkit/suite"
@@ -52,3 +55,49 @@ var crashOfQuorum = []step{createTable, putGetScan, splitRegion, killQuorumUnder
 
 // version3 is what an application does, and what HBase 3 keeps outside the quorum.
 var version3 = []step{createTable, putGetScan, callsWork, inventory, dropTable}
+
+// prints waits until a command that calls HBase's servers directly prints all parts. Runs of white
+// space count as one space.
+func (s *scenario) prints(command string, parts ...string) error {
+	h, is := s.quorum.(interface{ Binary() string })
+	if !is { // a ZooKeeper, which validates the test itself
+		return nil
+	}
+	return s.await(spare, command, func(ctx context.Context) (bool, error) {
+		got := ask(ctx, h.Binary(), command, "--zk", s.quorum.Addr())
+		if !hasAll(strings.Join(strings.Fields(got), " "), parts...) {
+			return false, fmt.Errorf("got\n%s\nwant %q", got, parts)
+		}
+		s.log("hquorum %s\n%s", command, got)
+		return true, nil
+	})
+}
+
+// callsWork makes all of the doctor's calls against a healthy cluster.
+var callsWork = step{"the doctor calls the servers", func(s *scenario) error {
+	if err := s.client.Do(s.ctx, nil, "balancer-off"); err != nil {
+		return err
+	}
+	return errors.Join(
+		s.prints("switches", "balancer off"), s.prints("masters", "ago ready"),
+		s.prints("doctor", "L3 The balancer is off."), s.prints("status", "doctor 1 notice;"),
+		s.prints("tables", "hbase:meta ENABLED", "t ENABLED"), s.prints("namespaces", "default", "hbase"),
+	)
+}}
+
+// inventory checks what HBase 3 keeps outside the quorum.
+var inventory = step{"tables and replication come from the master", func(s *scenario) error {
+	if err := errors.Join(s.client.Create(s.ctx, "off", family), s.client.Disable(s.ctx, "off")); err != nil {
+		return err
+	}
+	if err := s.prints("status", "3 tables, 2 namespaces, 0 peers, 0 queues"); err != nil {
+		return err
+	}
+	if err := s.client.Do(s.ctx, nil, "add-local-peer", "local"); err != nil {
+		return err
+	}
+	return errors.Join(
+		s.prints("tables", "off DISABLED"), s.prints("replication", "local ENABLED", "local local localhost", "behind"),
+		s.client.RemovePeer(s.ctx, "local"),
+	)
+}}

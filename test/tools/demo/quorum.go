@@ -3,11 +3,17 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"time"
+
+	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -55,4 +61,77 @@ func (d *demo) showDashboard(ctx context.Context) {
 		return
 	}
 	go exec.CommandContext(ctx, "xdg-open", url).Run() //nolint:errcheck // the user has the address in any case
+}
+
+// checkQuorum takes the quorum that somebody else runs.
+func (d *demo) checkQuorum() error {
+	if _, _, err := net.SplitHostPort(d.quorum); err != nil {
+		return fmt.Errorf("--quorum %s: want host:port: %w", d.quorum, err)
+	}
+	if _, err := peer.FourLetters(d.quorum, "srvr"); err != nil {
+		return fmt.Errorf("--quorum %s: nothing answers there: %w", d.quorum, err)
+	}
+	d.parent = "/hbase-demo-" + strconv.FormatInt(d.begun.Unix(), 36) // never the znodes of another cluster
+	d.say("using the quorum at %s", d.quorum)
+	return nil
+}
+
+// removeZnodes leaves somebody else's quorum as it was.
+func (d *demo) removeZnodes() error {
+	client, _, err := zk.Connect([]string{d.quorum}, 10*time.Second, zk.WithLogInfo(false))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return removeTree(client, d.parent)
+}
+
+func removeTree(client *zk.Conn, path string) error {
+	children, _, err := client.Children(path)
+	if err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return fmt.Errorf("remove %s from the quorum: %w", path, err)
+	}
+	for _, child := range children {
+		if err := removeTree(client, path+"/"+child); err != nil {
+			return err
+		}
+	}
+	if err := client.Delete(path, -1); err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return fmt.Errorf("remove %s from the quorum: %w", path, err)
+	}
+	return nil
+}
+
+// startZooKeeper starts the ZooKeeper from which HBase will be moved: an ensemble of one.
+func (d *demo) startZooKeeper(ctx context.Context) (err error) {
+	d.zookeepers, err = peer.StartZooKeeperEnsemble(ctx, 1, peer.ZooKeeperOptions{
+		Dir: filepath.Join(d.dir, "zookeeper"), Config: map[string]string{"standaloneEnabled": "false"}, Progress: d.progress,
+	})
+	if err != nil {
+		return err
+	}
+	d.quorum, d.parent = d.zookeepers[0].Addr(), "/hbase"
+	d.say("a ZooKeeper %s serves on %s", peer.ZooKeeperVersion, d.quorum)
+	return nil
+}
+
+// move replaces the ZooKeeper with hquorum while HBase runs.
+func (d *demo) move(ctx context.Context) error {
+	d.say("hquorum join --zk %s: it copies the ZooKeeper, and follows it", d.quorum)
+	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
+		Binary: d.binary, Dir: filepath.Join(d.dir, "n0"), Addr: d.quorum, Join: []string{d.quorum},
+		Admin: true, AdminAddr: addressIfFree(adminPort),
+	})
+	if err != nil {
+		return err
+	}
+	d.servers = []*peer.Hquorum{server}
+	d.showDashboard(ctx)
+	d.say("hquorum move, and kill -9 of the ZooKeeper when it says so:")
+	logs := filepath.Join(d.zookeepers[0].Dir, "data")
+	if err := server.Move(ctx, d.zookeepers, d.progress, "--logs", logs); err != nil {
+		return err
+	}
+	d.say("HBase and its Java client carry on, and none of their processes was restarted")
+	return d.putAndGet(ctx, "moved", "Hello after the move")
 }
