@@ -240,3 +240,9 @@ func (h *Hquorum) launch() (err error) {
 		slices.Concat(h.enter, h.command)...)
 	return err
 }
+
+// SetEnv sets the variables (KEY=value) that later restarts add to this process's environment.
+func (h *Hquorum) SetEnv(env ...string) { h.env = env }
+
+// SetEnter has the server restarted with another prefix of its command from now on, such as that of a lab.Disk.
+func (h *Hquorum) SetEnter(prefix ...string) { h.enter = prefix }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"testing"
 )
 
 // Commits that the tests build.
@@ -56,4 +57,24 @@ func builtAt(ctx context.Context, what, commit string, progress Progress, args .
 		}
 		return os.RemoveAll(sources)
 	})
+}
+
+// Release returns the binary of an earlier commit.
+func Release(t testing.TB, commit string) string {
+	t.Helper()
+	binary, err := ReleasedHquorum(t.Context(), commit, func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return binary
+}
+
+// Current returns the binary of this checkout, or the one that HQUORUM_BIN names.
+func Current(t testing.TB) string {
+	t.Helper()
+	current, err := CurrentHquorum(t.Context(), t.TempDir(), func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return current
 }

@@ -16,6 +16,72 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
+// Podman runs a podman command and returns its output. It installs podman if necessary and
+// possible. Containers share this machine's network.
+func Podman(ctx context.Context, progress Progress, args ...string) (string, error) {
+	if len(missingPrograms("podman", "runc")) > 0 {
+		if err := aptInstall(ctx, progress, "podman", "runc"); err != nil {
+			return "", err
+		}
+	}
+	// Podman's own warnings, such as that about version 1 of cgroups, would be mixed into the container's output.
+	command := []string{"--log-level=error", "--cgroup-manager=cgroupfs", "--runtime=runc", args[0]}
+	if args[0] == "run" { // a container's limits cannot exceed those of this process
+		command = append(command, "--ulimit=nofile=10000:10000", "--ulimit=nproc=1000:1000", "--network=host")
+	}
+	out, err := exec.CommandContext(ctx, "podman", append(command, args[1:]...)...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("podman %s: %w: %s", strings.Join(args, " "), err, lastLines(out, 15))
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
+// EnsureContainerd installs containerd, the CNI plugins and their dependencies if necessary and possible.
+func EnsureContainerd(ctx context.Context, progress Progress) error {
+	if len(missingPrograms("containerd", "ctr", "ip", "iptables")) == 0 && exists("/usr/lib/cni/ptp") {
+		return nil
+	}
+	return aptInstall(ctx, progress, "containerd", "containernetworking-plugins", "iproute2", "iptables")
+}
+
+// BuildImage builds a container image of this checkout's server. It runs the last stage of the Dockerfile on
+// a locally built binary, and starts from scratch instead of the base image, which only adds certificates.
+func BuildImage(ctx context.Context, name string, progress Progress) error {
+	top, err := checkout(ctx)
+	if err != nil {
+		return err
+	}
+	folder, err := os.MkdirTemp("", "hquorum-image-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(folder)
+	dockerfile, err1 := os.ReadFile(filepath.Join(top, "deploy/docker/Dockerfile"))
+	license, err2 := os.ReadFile(filepath.Join(top, "LICENSE"))
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	text := string(dockerfile)
+	_, last, _ := strings.Cut(text[strings.LastIndex(text, "\nFROM "):], "\n")
+	_, last, _ = strings.Cut(last, "\n") // after its FROM line
+	last = strings.NewReplacer("--from=build /out/", "", "--from=build ", "", " /out/", " ").Replace(last)
+	err = errors.Join(
+		os.WriteFile(filepath.Join(folder, "Dockerfile"), []byte("FROM scratch\n"+last), 0o600),
+		os.WriteFile(filepath.Join(folder, "LICENSE"), license, 0o600),
+		os.Mkdir(filepath.Join(folder, "data"), 0o755),
+	)
+	if err != nil {
+		return err
+	}
+	compile := exec.CommandContext(ctx, "go", "build", "-o", filepath.Join(folder, "hquorum"), "./cmd/hquorum")
+	compile.Dir, compile.Env = top, append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := compile.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	_, err = Podman(ctx, progress, "build", "--isolation=chroot", "--format=docker", "--layers=false", "-t", name, folder)
+	return err
+}
+
 // NeedsContainers skips t, and says why, if containers cannot run here.
 func NeedsContainers(t testing.TB) {
 	t.Helper()
