@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// TestDocs: the manual has lines that fit on a screen, and its links lead somewhere.
-func TestDocs(t *testing.T) {
+// TestDocsHaveShortLinesAndValidLinks checks that the manual's lines fit on a screen, and that its links resolve.
+func TestDocsHaveShortLinesAndValidLinks(t *testing.T) {
 	pages, err := filepath.Glob(root + "/docs/*.md")
 	if err != nil || len(pages) < 10 {
 		t.Fatalf("%d pages, %v", len(pages), err)
@@ -32,7 +32,7 @@ func TestDocs(t *testing.T) {
 		}
 		for _, to := range link.FindAllStringSubmatch(code.ReplaceAllString(text, ""), -1) {
 			if strings.Contains(to[1], ":") {
-				continue // elsewhere
+				continue // an external link
 			}
 			target := page
 			if to[1] != "" {
@@ -56,7 +56,7 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// headings are the anchors that GitHub gives the headings of a page.
+// headings returns the anchors that GitHub gives the headings of a page.
 func headings(text string) map[string]bool {
 	anchors := map[string]bool{}
 	dropped := regexp.MustCompile(`[^\p{L}\p{N} _-]`)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestEveryTestHasASuite checks that a folder of test/ names the suites of all of its tests, or of none. make test
-// runs the second kind whole, and would miss an unmarked test in the first.
+// TestEveryTestHasASuite checks that in each folder of test/ either all tests call suite.In, or none does. make test
+// runs all tests of a folder without suites, and would miss an unmarked test in any other folder.
 func TestEveryTestHasASuite(t *testing.T) {
 	test := regexp.MustCompile(`(?m)^func (Test\w*)\(\w+ \*testing\.T\) \{(\s*suite\.In\()?`)
 	mark := regexp.MustCompile(`(?m)^\s*suite\.In\(`)

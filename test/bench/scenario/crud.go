@@ -52,7 +52,7 @@ func Crud(ctx context.Context, b *Bench) error {
 	}
 	shapes = slices.DeleteFunc(shapes, func(s shape) bool { return !matches(b.Shapes, s.String()) })
 	return b.roundsOfAll(ctx, b.withLimit(), prepare, func(servers []*server.Server, round int) error {
-		return b.resumed(ctx, func() error {
+		return b.whileResumed(ctx, func() error {
 			for _, shape := range shapes {
 				if err := b.crud(ctx, servers, shape, b.Time, func(p report.Point) { b.record(round, p) }); err != nil {
 					return err

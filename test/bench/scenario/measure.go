@@ -26,14 +26,14 @@ type measurement struct {
 
 // add measures while the function until runs.
 func (m *measurement) add(until func() error) error {
-	before, err := take(m.server)
+	before, err := readUsages(m.server)
 	if err != nil {
 		return err
 	}
 	m.pool.Reset()
 	err = until()
 	sample := m.pool.Sample()
-	after, err2 := take(m.server)
+	after, err2 := readUsages(m.server)
 	if err = errors.Join(err, err2); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ type usages struct {
 // others returns the CPU time used by processes other than the server and the load generator.
 func (u usages) others() time.Duration { return u.machine - u.server.CPU - u.own.CPU }
 
-func take(s *server.Server) (u usages, err error) {
+func readUsages(s *server.Server) (u usages, err error) {
 	var errs [3]error
 	u.server, errs[0] = s.Usage()
 	u.own, errs[1] = server.Own()

@@ -15,12 +15,12 @@ import (
 // meanPause is the average time between an answer and the next write of a client that pauses.
 const meanPause = 100 * time.Millisecond
 
-// mix is a load of sets that may suffer when the server waits for more writes.
+// mix is a workload of setData requests that may slow down if the server waits for more writes to batch.
 type mix struct {
-	op, shape string
-	sessions  int
-	program   func(i int) load.Program
-	beside    int // sessions that never pause, and are not measured
+	op, shape          string
+	sessions           int
+	program            func(i int) load.Program
+	backgroundSessions int // sessions that never pause, and are not measured
 }
 
 var mixes = []mix{
@@ -29,7 +29,7 @@ var mixes = []mix{
 	{"set 500 kB", "3×1", 3, picking(load.Set("/crud/parent"+load.Digits, make([]byte, 500_000)), crudParents), 0},
 }
 
-// mixes measures each mix, on quorums that alternate.
+// mixes measures each mix on all quorums, which take turns.
 func (b *Bench) mixes(ctx context.Context, quorums []*server.Server, record func(*server.Server, report.Point)) error {
 	for _, m := range mixes {
 		if !matches(b.Ops, m.op) || !matches(b.Shapes, m.shape) {
@@ -53,7 +53,7 @@ func (b *Bench) mix(
 		if err != nil {
 			return err
 		}
-		busy, err := open(ctx, s, m.beside, sessionTimeout)
+		busy, err := open(ctx, s, m.backgroundSessions, sessionTimeout)
 		if err != nil {
 			return err
 		}

@@ -9,14 +9,14 @@ import (
 	"github.com/hquorum/hquorum/test/bench/server"
 )
 
-// noisy is the share of the machine that other processes may use without causing a warning.
-const noisy = 0.1
+// maxOthersShare is the share of the machine that other processes may use without causing a warning.
+const maxOthersShare = 0.1
 
 // rounds starts and prepares the servers. In each round it calls turn for each server while the others are paused.
 func (b *Bench) rounds(ctx context.Context, names []server.Name, prepare func(context.Context, *server.Server) error, turn func(ctx context.Context, s *server.Server, round int) error) error {
 	return b.roundsOfAll(ctx, names, prepare, func(servers []*server.Server, round int) error {
 		for _, s := range servers {
-			if err := b.resumed(ctx, func() error { return turn(ctx, s, round) }, s); err != nil {
+			if err := b.whileResumed(ctx, func() error { return turn(ctx, s, round) }, s); err != nil {
 				return fmt.Errorf("%s: %w", s.Name, err)
 			}
 		}
@@ -53,11 +53,11 @@ func (b *Bench) roundsOfAll(ctx context.Context, names []server.Name, prepare fu
 	return nil
 }
 
-// resumed waits until the machine is quiet, resumes the servers, calls do, and pauses them again.
-func (b *Bench) resumed(ctx context.Context, do func() error, servers ...*server.Server) error {
+// whileResumed waits until the machine is quiet, resumes the servers, calls do, and pauses them again.
+func (b *Bench) whileResumed(ctx context.Context, do func() error, servers ...*server.Server) error {
 	if busy, err := server.AwaitQuiet(ctx, b.Quiet); err != nil {
 		return err
-	} else if busy > noisy {
+	} else if busy > maxOthersShare {
 		b.say("others use %.0f %% of this machine; the figures will tell more about them", 100*busy)
 	}
 	for _, s := range servers {

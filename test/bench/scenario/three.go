@@ -42,7 +42,7 @@ func three(ctx context.Context, b *Bench) error {
 	shapes = slices.DeleteFunc(shapes, func(s shape) bool { return !matches(b.Shapes, s.String()) })
 	return b.roundsOfAll(ctx, b.quorums(), prepare, func(servers []*server.Server, round int) error {
 		record := func(s *server.Server, p report.Point) { b.recordQuorum(round, s, p) }
-		return b.resumed(ctx, func() error {
+		return b.whileResumed(ctx, func() error {
 			for _, shape := range shapes {
 				if err := b.three(ctx, servers, shape, b.Time, record); err != nil {
 					return err

@@ -7,14 +7,14 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// Zones puts the servers of a quorum on machines of their own. Each client is next to its server. The zero value is
-// loopback with the machine's own disk; any other needs root.
+// Zones puts each server of a quorum on its own simulated machine, with its clients next to it. The zero value uses
+// loopback and this machine's disk. Any other value needs root.
 type Zones struct {
 	RoundTrip time.Duration // is added between the servers
 	Fsync     time.Duration // is added to each fsync
 }
 
-// run calls start with the places for a quorum, which last until the quorum stops.
+// run calls start with the machines for a quorum. They are removed when the quorum stops.
 func (z Zones) run(start func([]peer.Place) (*Server, error)) (s *Server, err error) {
 	if z == (Zones{}) {
 		return start(nil)

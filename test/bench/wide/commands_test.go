@@ -19,8 +19,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// uncalled says why a command is left out.
-var uncalled = map[string]string{
+// skippedCommands maps each command that the benchmark does not call to the reason.
+var skippedCommands = map[string]string{
 	"serve":          "all other cases measure it",
 	"dashboard":      "it serves the routes and pages that are called at the member",
 	"elect campaign": "it runs until it is stopped",
@@ -51,14 +51,15 @@ var arguments = map[string][]string{
 	},
 }
 
-// refusesZK matches the calls that a client port cannot answer.
-var refusesZK = regexp.MustCompile(`^(history|events|quorum)\b|THEN`)
+// needsAdminPort matches the calls that a client port cannot answer.
+var needsAdminPort = regexp.MustCompile(`^(history|events|quorum)\b|THEN`)
 
-// uncalledVerbs are the commands of `hquorum zk` that concern one znode or the session.
-var uncalledVerbs = strings.Fields(`stat create set delete getAcl addauth whoami watch addWatch removewatches
+// skippedZKCommands are the commands of `hquorum zk` that concern one znode or the session.
+var skippedZKCommands = strings.Fields(`stat create set delete getAcl addauth whoami watch addWatch removewatches
 	printwatches sync config version connect close history redo help quit`)
 
-// scripted are the calls that say themselves where to look. DISTANT is ZK across a round trip of 2 ms.
+// scripted lists the calls that are spelled out in full, with their target flags. DISTANT stands for ZK behind a link
+// with a round-trip time of 2 ms.
 var scripted = []struct{ line, needs string }{
 	{"version", ""},
 	{"secret", ""},
@@ -74,31 +75,31 @@ var scripted = []struct{ line, needs string }{
 	{"import exported --log-dir exported --data-dir imported", "export exported --data-dir restored"},
 }
 
-// last are the calls that change much.
-var last = []string{"zk setAcl -R /apps world:anyone:cdrwa --zk ZK", "zk deleteall /apps --zk ZK"}
+// destructiveCalls change or delete many znodes, so they run last.
+var destructiveCalls = []string{"zk setAcl -R /apps world:anyone:cdrwa --zk ZK", "zk deleteall /apps --zk ZK"}
 
-// places maps the flags that tell a command where to look to their values.
-var places = [][2]string{{"admin", "ADMIN"}, {"zk", "ZK"}, {"data-dir", "DATA"}}
+// targetFlags lists the flags that point a command at a quorum, each with the placeholder for its value.
+var targetFlags = [][2]string{{"admin", "ADMIN"}, {"zk", "ZK"}, {"data-dir", "DATA"}}
 
-// commandLines returns calls of the commands below parent, with each flag for a place that they have.
+// commandLines returns command lines for all commands below parent, one for each target flag that a command has.
 func commandLines(t testing.TB, parent *cobra.Command) (lines []string) {
 	for _, c := range parent.Commands() {
 		name := strings.TrimPrefix(c.CommandPath(), "hquorum ")
 		lines = append(lines, commandLines(t, c)...)
-		if uncalled[name] != "" || arguments[name] == nil && isScripted(name) {
+		if skippedCommands[name] != "" || arguments[name] == nil && isScripted(name) {
 			continue
 		}
 		calls, found := arguments[name], false
 		if calls == nil {
 			calls = []string{""}
 		}
-		for _, place := range places {
+		for _, place := range targetFlags {
 			if c.Flag(place[0]) == nil {
 				continue
 			}
 			found = true
 			for _, args := range calls {
-				if line := strings.TrimSpace(name + " " + args); place[0] != "zk" || !refusesZK.MatchString(line) {
+				if line := strings.TrimSpace(name + " " + args); place[0] != "zk" || !needsAdminPort.MatchString(line) {
 					lines = append(lines, line+" --"+place[0]+" "+place[1])
 				}
 			}
@@ -124,14 +125,15 @@ func TestEveryCommandIsCalled(t *testing.T) {
 	if lines := commandLines(t, root); !slices.Contains(lines, "rs drain list --zk ZK") {
 		t.Errorf("the calls are %q; want those of subcommands too", lines)
 	}
-	for name := range uncalled {
+	for name := range skippedCommands {
 		if _, rest, err := root.Find(strings.Fields(name)); err != nil || len(rest) > 0 {
 			t.Errorf("uncalled has %q; want only commands that exist", name)
 		}
 	}
-	called := strings.Fields(strings.Join(slices.Concat(arguments["zk"], last), " "))
+	called := strings.Fields(strings.Join(slices.Concat(arguments["zk"], destructiveCalls), " "))
 	for line := range strings.Lines(zkcli.Help()) {
-		if verb := strings.Fields(line)[0]; !slices.Contains(called, verb) && !slices.Contains(uncalledVerbs, verb) {
+		verb := strings.Fields(line)[0]
+		if !slices.Contains(called, verb) && !slices.Contains(skippedZKCommands, verb) {
 			t.Errorf("the benchmark does not call `hquorum zk %s`; want it in arguments or in uncalledVerbs", verb)
 		}
 	}
@@ -139,9 +141,9 @@ func TestEveryCommandIsCalled(t *testing.T) {
 
 // command returns the call that runs a command line.
 func (q *quorum) command(line string) call {
-	return call{name: line, run: func(b *testing.B) (outcome, error) {
+	return call{name: line, run: func(b *testing.B) (usage, error) {
 		words := map[string]string{
-			"ADMIN": "http://" + q.AdminAddr(), "ZK": q.Addr(), "DATA": q.DataDir(), "THEN": q.then(),
+			"ADMIN": "http://" + q.AdminAddr(), "ZK": q.Addr(), "DATA": q.DataDir(), "THEN": q.pastTime(),
 			"SERVER": strings.Split(q.positions[0], "/")[4],
 		}
 		if strings.Contains(line, "DISTANT") {
@@ -159,30 +161,30 @@ func (q *quorum) command(line string) call {
 		}
 		c, _, _ := cli.Command("").Find(args)
 		if c.Flag("timeout") != nil {
-			args = append(args, "--timeout", patience.String())
+			args = append(args, "--timeout", timeout.String())
 		}
 		if c.Flag("hbase-checks") != nil && slices.Contains(args, "--zk") {
-			args = append(args, "--hbase-checks=false") // the stand-ins for region servers do not answer
+			args = append(args, "--hbase-checks=false") // the fake region servers do not respond
 		}
 		return q.execute(exec.CommandContext(b.Context(), cmp.Or(*program, q.Binary()), args...))
 	}}
 }
 
-func (q *quorum) execute(cmd *exec.Cmd) (outcome, error) {
-	var out, complaint bytes.Buffer
-	cmd.Env = []string{"HOME=" + q.dir} // no variable of hquorum
-	cmd.Dir, cmd.Stdout, cmd.Stderr = q.dir, &out, &complaint
+func (q *quorum) execute(cmd *exec.Cmd) (usage, error) {
+	var out, stderr bytes.Buffer
+	cmd.Env = []string{"HOME=" + q.dir} // hides the HQUORUM_* variables
+	cmd.Dir, cmd.Stdout, cmd.Stderr = q.dir, &out, &stderr
 	if err := cmd.Start(); err != nil {
-		return outcome{}, err
+		return usage{}, err
 	}
-	peak := followMemory(cmd.Process.Pid)
+	peak := trackPeakMemory(cmd.Process.Pid)
 	err := cmd.Wait()
-	o := outcome{cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), memory: peak()}
+	o := usage{cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), memory: peak()}
 	if verdict := cmd.ProcessState.ExitCode() > 1 && out.Len() > 0; err != nil && !verdict {
-		return o, fmt.Errorf("%w: %s", err, complaint.Bytes())
+		return o, fmt.Errorf("%w: %s", err, stderr.Bytes())
 	}
 	return o, nil
 }
 
-// then is the moment that questions about the past name.
-func (q *quorum) then() string { return q.filled.UTC().Format(time.RFC3339Nano) }
+// pastTime returns the time that queries about the past use: the moment when the tree had been filled.
+func (q *quorum) pastTime() string { return q.filledAt.UTC().Format(time.RFC3339Nano) }

@@ -1,6 +1,6 @@
-// Package wide measures what it costs to ask a quorum anything, at a usual size and at ten times that. BenchmarkWide
-// takes the commands, routes, pages and four-letter words from the product, so it calls new ones without being told.
-// Its two tests fail for a command or a route that it cannot call.
+// Package wide measures the cost of every query to a quorum, at a typical size and at ten times that. BenchmarkWide
+// takes the commands, routes, pages and four-letter words from the product, so it calls new ones automatically.
+// The package's two tests fail if there is a command or a route that the benchmark cannot call.
 //
 //	make bench NAME=wide BENCHFLAGS='-sizes 10 -only snapshot'
 //

@@ -34,10 +34,10 @@ const (
 
 const (
 	table     = "table0"
-	probe     = "/probe" // the znode that the measured client writes
+	probePath = "/probe" // the znode that the measured client writes
 	perFolder = 1000     // other znodes
 	perMulti  = 500
-	patience  = 3 * time.Minute
+	timeout   = 3 * time.Minute
 )
 
 // quorum is three members with the znodes of an HBase and of other applications.
@@ -45,9 +45,9 @@ type quorum struct {
 	*peer.Hquorum // the leader, which gets all calls
 	size          int
 	dir           string   // for the files that commands write
-	writer        *zk.Conn // whose waits are measured
+	writer        *zk.Conn // the client whose write latency is measured
 	positions     []string // the WAL that each region server ships
-	filled        time.Time
+	filledAt      time.Time
 	watcher       *wire.Conn
 }
 
@@ -58,8 +58,8 @@ func start(b *testing.B, size int) *quorum {
 	}
 	leader, _, err := peer.Leader(b.Context(), peer.Serve(b, 3, peer.HquorumOptions{Admin: true, Args: args}))
 	peer.Need(b, err)
-	q := &quorum{Hquorum: leader, size: size, dir: b.TempDir(), writer: peer.Client(b, leader.Addr(), patience)}
-	all := append(q.startHBase(b), node(probe, nil), node("/apps", nil))
+	q := &quorum{Hquorum: leader, size: size, dir: b.TempDir(), writer: peer.Client(b, leader.Addr(), timeout)}
+	all := append(q.startHBase(b), node(probePath, nil), node("/apps", nil))
 	for n := range size * otherZnodes {
 		folder := fmt.Sprint("/apps/", n/perFolder)
 		if n%perFolder == 0 {
@@ -68,7 +68,7 @@ func start(b *testing.B, size int) *quorum {
 		all = append(all, &zk.CreateRequest{Path: fmt.Sprint(folder, "/node", n), Data: fmt.Append(nil, n), Acl: open})
 	}
 	peer.Need(b, send(q.writer, all...))
-	q.filled = time.Now()
+	q.filledAt = time.Now()
 	return q
 }
 
@@ -91,7 +91,7 @@ func send(c *zk.Conn, ops ...any) error {
 	return nil
 }
 
-// startHBase starts stand-ins for HBase's servers, each with a session. It returns the znodes that are still missing.
+// startHBase starts fake HBase servers, each with a session. It returns requests for the remaining znodes.
 func (q *quorum) startHBase(b *testing.B) (rest []any) {
 	for _, name := range []string{
 		"", "/rs", "/backup-masters", "/draining", "/splitWAL", "/table", "/namespace",
@@ -101,7 +101,7 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 	}
 	join := func(r *zk.CreateRequest) {
 		r.Flags = zk.FlagEphemeral
-		peer.Need(b, send(peer.Client(b, q.Addr(), patience), r))
+		peer.Need(b, send(peer.Client(b, q.Addr(), timeout), r))
 	}
 	hbase := fakehbase.Start(b)
 	join(node("/hbase/master", payload.Master{Server: hbase.Master}))
@@ -116,11 +116,11 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 	}
 	names := []payload.ServerName{hbase.Meta}
 	for len(names) < q.size*servers {
-		mute, err := net.Listen("tcp", "127.0.0.1:0") // the tests' range of ports is too small
+		silent, err := net.Listen("tcp", "127.0.0.1:0") // the tests' range of ports is too small
 		peer.Need(b, err)
-		peer.EndWith(b, mute.Close)
+		peer.EndWith(b, silent.Close)
 		name := hbase.Meta
-		name.Port = mute.Addr().(*net.TCPAddr).AddrPort().Port()
+		name.Port = silent.Addr().(*net.TCPAddr).AddrPort().Port()
 		names = append(names, name)
 	}
 	for _, s := range names {
@@ -146,11 +146,11 @@ func (q *quorum) startHBase(b *testing.B) (rest []any) {
 }
 
 // flood advances the positions of WALs as fast as four clients can.
-func (q *quorum) flood(b *testing.B) (outcome, error) {
+func (q *quorum) flood(b *testing.B) (usage, error) {
 	const clients = 4
 	var flooding sync.WaitGroup
 	for range clients {
-		c := peer.Client(b, q.Addr(), patience)
+		c := peer.Client(b, q.Addr(), timeout)
 		flooding.Go(func() {
 			defer c.Close()
 			for done := 0; done < q.size*floodSets/clients; done += perMulti {
@@ -168,50 +168,50 @@ func (q *quorum) flood(b *testing.B) (outcome, error) {
 		})
 	}
 	flooding.Wait()
-	return outcome{}, nil
+	return usage{}, nil
 }
 
-// setRestricted sets a znode 500 times whose ACL lists many addresses, and the client's last.
-func (q *quorum) setRestricted(b *testing.B) (outcome, error) {
+// setRestricted calls setData 500 times on a znode whose ACL lists many addresses. The client's address comes last.
+func (q *quorum) setRestricted(b *testing.B) (usage, error) {
 	r := &zk.CreateRequest{Path: "/restricted"}
 	for n := range min(q.size, 10) * addresses { // more do not fit into a request
 		r.Acl = append(r.Acl, zk.ACL{Perms: zk.PermAll, Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", n>>8, n&255)})
 	}
 	r.Acl[len(r.Acl)-1].ID = "127.0.0.1"
-	c := peer.Client(b, q.Addr(), patience)
+	c := peer.Client(b, q.Addr(), timeout)
 	defer c.Close()
 	_, err := c.Create(r.Path, nil, 0, r.Acl)
 	for n := 0; n < 500 && err == nil; n++ {
 		_, err = c.Set(r.Path, nil, -1)
 	}
-	return outcome{}, errors.Join(err, c.Delete(r.Path, -1))
+	return usage{}, errors.Join(err, c.Delete(r.Path, -1))
 }
 
 // watch makes one client watch many znodes that do not exist.
-func (q *quorum) watch(b *testing.B) (_ outcome, err error) {
+func (q *quorum) watch(b *testing.B) (_ usage, err error) {
 	if q.watcher, err = wire.Dial(q.Addr()); err != nil {
-		return outcome{}, err
+		return usage{}, err
 	}
 	peer.EndWith(b, q.watcher.Close)
-	hello := wire.ConnectRequest{Timeout: int32(patience.Milliseconds()), Password: make([]byte, 16)}
-	_, err = q.watcher.Handshake(hello.Frame(), patience)
+	hello := wire.ConnectRequest{Timeout: int32(timeout.Milliseconds()), Password: make([]byte, 16)}
+	_, err = q.watcher.Handshake(hello.Frame(), timeout)
 	for done := 0; done < q.size*watches && err == nil; done += perMulti {
 		op := wire.Op{Code: wire.SetWatches, Lists: [5][]string{{}, {}, {}}}
 		for n := done; n < done+perMulti; n++ {
 			op.Lists[1] = append(op.Lists[1], fmt.Sprint("/apps/missing/node", n))
 		}
 		if _, err = q.watcher.Write(op.Frame(wire.XidSetWatches)); err == nil {
-			_, err = q.watcher.Payload(patience)
+			_, err = q.watcher.Payload(timeout)
 		}
 	}
-	return outcome{}, err
+	return usage{}, err
 }
 
-// unwatch closes that client's session, and waits until its watches are gone.
-func (q *quorum) unwatch(*testing.B) (outcome, error) {
+// unwatch closes the watching client's session, and waits until its watches are gone.
+func (q *quorum) unwatch(*testing.B) (usage, error) {
 	_, err := q.watcher.Write(wire.Op{Code: wire.CloseSession}.Frame(1))
 	for answer := ""; err == nil && !strings.Contains(answer, "Total watches:0\n"); time.Sleep(50 * time.Millisecond) {
-		answer, err = q.word("wchs")
+		answer, err = q.fourLetterWord("wchs")
 	}
-	return outcome{}, err
+	return usage{}, err
 }

@@ -10,8 +10,8 @@ import (
 // cost is the result of one call at one size.
 type cost struct {
 	took            time.Duration
-	member, command outcome
-	wait            time.Duration // the longest of the client that writes
+	member, command usage
+	wait            time.Duration // the longest latency of the writing client
 }
 
 func (c cost) cheap() bool {
@@ -20,7 +20,7 @@ func (c cost) cheap() bool {
 
 // worst returns the higher of each figure.
 func (c cost) worst(d cost) cost {
-	higher := func(a, b outcome) outcome { return outcome{max(a.cpu, b.cpu), max(a.memory, b.memory)} }
+	higher := func(a, b usage) usage { return usage{max(a.cpu, b.cpu), max(a.memory, b.memory)} }
 	return cost{max(c.took, d.took), higher(c.member, d.member), higher(c.command, d.command), max(c.wait, d.wait)}
 }
 

@@ -18,14 +18,14 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// unlinked are the addresses that neither the API's description nor a page leads to.
-var unlinked = []string{"/healthz", "/readyz", "/metrics", "/live", "/data", "/?at=THEN"}
+// unlinkedRoutes are the URLs that appear neither in the OpenAPI description nor as a link on a page.
+var unlinkedRoutes = []string{"/healthz", "/readyz", "/metrics", "/live", "/data", "/?at=THEN"}
 
-// registered matches where the source gives a handler a fixed path.
-var registered = regexp.MustCompile(`\.Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)
+// routePattern matches source code that registers an HTTP handler for a fixed path.
+var routePattern = regexp.MustCompile(`\.Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)
 
 func TestEveryRouteIsCalled(t *testing.T) {
-	called := append([]string{"/", "/v1/", "/assets/{name}", "/commands", "/commands/"}, unlinked...)
+	called := append([]string{"/", "/v1/", "/assets/{name}", "/commands", "/commands/"}, unlinkedRoutes...)
 	for _, dir := range []string{"api", "internal/web/dashboard", "internal/server", "internal/web",
 		"internal/zkserver/admin"} {
 		files, err := filepath.Glob(filepath.Join("../../..", dir, "*.go"))
@@ -35,7 +35,7 @@ func TestEveryRouteIsCalled(t *testing.T) {
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
 			source, err := os.ReadFile(file)
 			peer.Need(t, err)
-			for _, found := range registered.FindAllStringSubmatch(string(source), -1) {
+			for _, found := range routePattern.FindAllStringSubmatch(string(source), -1) {
 				if path := found[1]; !slices.Contains(called, path) && !strings.HasPrefix(path, "/debug/pprof/") {
 					t.Errorf("the benchmark does not call %s of %s; want it in unlinked", path, file)
 				}
@@ -44,10 +44,10 @@ func TestEveryRouteIsCalled(t *testing.T) {
 	}
 }
 
-// parameters are the values of those that a route requires.
+// parameters holds a value for each parameter that a route requires.
 var parameters = map[string]string{"cluster": "hbase", "table": table, "path": "/hbase/master", "from": "THEN"}
 
-// routes returns an address for each route in the API's description.
+// routes returns a URL for each route in the OpenAPI description.
 func (q *quorum) routes(b *testing.B) (all []string) {
 	var description struct {
 		Paths map[string]struct {
@@ -99,10 +99,10 @@ func (q *quorum) pages(b *testing.B) []string {
 	return all
 }
 
-// get returns the body of an answer, or the beginning of a stream.
+// get returns the body of a response, or the first byte of an event stream.
 func (q *quorum) get(address string) ([]byte, error) {
-	address = strings.Replace(address, "THEN", q.then(), 1)
-	response, err := (&http.Client{Timeout: patience}).Get("http://" + q.AdminAddr() + address)
+	address = strings.Replace(address, "THEN", q.pastTime(), 1)
+	response, err := (&http.Client{Timeout: timeout}).Get("http://" + q.AdminAddr() + address)
 	if err != nil {
 		return nil, err
 	}

@@ -31,11 +31,11 @@ var (
 type call struct {
 	name  string
 	needs string // the name of a call that must have run, even if it is not measured
-	run   func(*testing.B) (outcome, error)
+	run   func(*testing.B) (usage, error)
 }
 
-// outcome is what a command's own process has used.
-type outcome struct {
+// usage is the CPU time and the peak memory of one process.
+type usage struct {
 	cpu    time.Duration
 	memory int64
 }
@@ -73,28 +73,29 @@ func BenchmarkWide(b *testing.B) {
 	results.print(*only == "")
 }
 
-// aboutWatches matches the calls that are repeated beside many watches.
-var aboutWatches = regexp.MustCompile(`watch|wch|^idle|^mntr|^cons|^GET /(metrics|sessions|v1/sessions|doctor|$)`)
+// repeatedWithWatches matches the calls that are measured again while a client holds many watches.
+var repeatedWithWatches = regexp.MustCompile(
+	`watch|wch|^idle|^mntr|^cons|^GET /(metrics|sessions|v1/sessions|doctor|$)`)
 
 func (q *quorum) calls(b *testing.B) []call {
 	all := []call{
 		{name: "flood of sets on the large tree", run: q.flood},
 		{name: "500 sets under a long ACL", run: q.setRestricted},
-		{name: "idle for 3 s", run: func(*testing.B) (outcome, error) {
+		{name: "idle for 3 s", run: func(*testing.B) (usage, error) {
 			time.Sleep(3 * time.Second)
-			return outcome{}, nil
+			return usage{}, nil
 		}},
 	}
 	for _, word := range admin.NewWords(nil, nil).All() {
-		all = append(all, call{name: word, run: func(*testing.B) (outcome, error) {
-			_, err := q.word(word)
-			return outcome{}, err
+		all = append(all, call{name: word, run: func(*testing.B) (usage, error) {
+			_, err := q.fourLetterWord(word)
+			return usage{}, err
 		}})
 	}
-	for _, address := range slices.Concat(q.routes(b), q.pages(b), unlinked) {
-		all = append(all, call{name: "GET " + address, run: func(*testing.B) (outcome, error) {
+	for _, address := range slices.Concat(q.routes(b), q.pages(b), unlinkedRoutes) {
+		all = append(all, call{name: "GET " + address, run: func(*testing.B) (usage, error) {
 			_, err := q.get(address)
-			return outcome{}, err
+			return usage{}, err
 		}})
 	}
 	for _, line := range commandLines(b, cli.Command("")) {
@@ -108,23 +109,23 @@ func (q *quorum) calls(b *testing.B) []call {
 	const setting = "watches: a client sets them"
 	watched := []call{{name: setting, run: q.watch}}
 	for _, c := range all {
-		if aboutWatches.MatchString(c.name) {
+		if repeatedWithWatches.MatchString(c.name) {
 			watched = append(watched, call{"watches: " + c.name, setting, c.run})
 		}
 	}
 	all = append(append(all, watched...), call{"watches: the client closes", setting, q.unwatch})
-	for _, line := range last {
+	for _, line := range destructiveCalls {
 		all = append(all, q.command(line))
 	}
 	return all
 }
 
-func (q *quorum) word(word string) (string, error) {
+func (q *quorum) fourLetterWord(word string) (string, error) {
 	socket, err := net.Dial("tcp", q.Addr())
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return zkclient.Ask(ctx, socket, word)
 }
@@ -137,10 +138,10 @@ func (q *quorum) measure(b *testing.B, c call) cost {
 	var failed error
 	stopWriting := repeat(10*time.Millisecond, func() {
 		began := time.Now()
-		_, err := q.writer.Set(probe, nil, -1)
+		_, err := q.writer.Set(probePath, nil, -1)
 		longest, failed = max(longest, time.Since(began)), cmp.Or(failed, err)
 	})
-	peak, began := followMemory(q.Pid()), time.Now()
+	peak, began := trackPeakMemory(q.Pid()), time.Now()
 	o, err := c.run(b)
 	took := time.Since(began)
 	stopWriting()
@@ -150,11 +151,11 @@ func (q *quorum) measure(b *testing.B, c call) cost {
 	}
 	after, err := server.UsageOf(q.Pid())
 	peer.Need(b, err)
-	return cost{took: took, member: outcome{after.CPU - before.CPU, memory}, command: o, wait: longest}
+	return cost{took: took, member: usage{after.CPU - before.CPU, memory}, command: o, wait: longest}
 }
 
-// followMemory returns a function that tells the most memory that a process has had until it is called.
-func followMemory(pid int) (peak func() int64) {
+// trackPeakMemory samples a process's memory until peak is called, which returns the highest sample.
+func trackPeakMemory(pid int) (peak func() int64) {
 	var most int64
 	stop := repeat(10*time.Millisecond, func() {
 		u, _ := server.UsageOf(pid) // the process may have ended

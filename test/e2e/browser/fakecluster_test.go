@@ -17,13 +17,14 @@ import (
 	"github.com/hquorum/hquorum/quorum"
 )
 
-// sessionTimeout bounds a pause. A server is called paused after a third of it, and the pages are checked in the rest.
+// sessionTimeout limits how long a server can be paused. It is reported as paused after a third of the timeout, and the
+// pages are checked in the remaining time.
 const sessionTimeout = 4 * time.Minute
 
 var orders = payload.TableName{Namespace: "default", Qualifier: "orders"}
 
-// player plays an HBase with one table on a real quorum. The first region server has hbase:meta.
-type player struct {
+// fakeCluster simulates an HBase with one table on a real quorum. The first region server hosts hbase:meta.
+type fakeCluster struct {
 	t       *testing.T
 	address string          // of a member of the quorum
 	session *quorum.Session // writes the persistent znodes
@@ -43,8 +44,8 @@ type process struct {
 	running sync.RWMutex // locked while the process is paused
 }
 
-func newPlayer(t *testing.T, address string) *player {
-	p := &player{t: t, address: address, hbase: fakehbase.New()}
+func newFakeCluster(t *testing.T, address string) *fakeCluster {
+	p := &fakeCluster{t: t, address: address, hbase: fakehbase.New()}
 	p.session = p.start(0, p.hbase.MasterServer).session
 	for _, name := range []string{"", "/rs", "/backup-masters", "/draining", "/table", "/splitWAL"} {
 		p.create(p.session, name, nil, 0)
@@ -63,15 +64,15 @@ func newPlayer(t *testing.T, address string) *player {
 	return p
 }
 
-func (p *player) need(err error) {
+func (p *fakeCluster) need(err error) {
 	p.t.Helper()
 	if err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-// start starts a process with a session, but no znode. The port 0 means any.
-func (p *player) start(port uint16, newServer func(payload.ServerName) *hbaserpc.Server) *process {
+// start starts a fake server that has a session, but no znode yet. Port 0 selects any free port.
+func (p *fakeCluster) start(port uint16, newServer func(payload.ServerName) *hbaserpc.Server) *process {
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: int(port)})
 	p.need(err)
 	port = uint16(l.Addr().(*net.TCPAddr).Port)
@@ -102,13 +103,13 @@ func (p *player) start(port uint16, newServer func(payload.ServerName) *hbaserpc
 	return started
 }
 
-func (p *player) create(s *quorum.Session, name string, data []byte, flags int32) {
+func (p *fakeCluster) create(s *quorum.Session, name string, data []byte, flags int32) {
 	_, err := s.Create(p.t.Context(), "/hbase"+name, data, flags, zk.WorldACL(zk.PermAll))
 	p.need(err)
 }
 
 // write creates or replaces a persistent znode.
-func (p *player) write(name string, value payload.Encodable) {
+func (p *fakeCluster) write(name string, value payload.Encodable) {
 	data := payload.Encode("master", value)
 	if _, err := p.session.Set(p.t.Context(), "/hbase"+name, data, -1); !errors.Is(err, zk.ErrNoNode) {
 		p.need(err)
@@ -117,18 +118,18 @@ func (p *player) write(name string, value payload.Encodable) {
 	p.create(p.session, name, data, 0)
 }
 
-func (p *player) elect(m *process) {
+func (p *fakeCluster) elect(m *process) {
 	p.create(m.session, "/master", payload.Encode("master", payload.Master{Server: m.name}), zk.FlagEphemeral)
 }
 
-func (p *player) startBackup(port uint16) {
+func (p *fakeCluster) startBackup(port uint16) {
 	p.backup = p.start(port, p.hbase.MasterServer)
 	data := payload.Encode("master", payload.Master{Server: p.backup.name})
 	p.create(p.backup.session, "/backup-masters/"+p.backup.name.String(), data, zk.FlagEphemeral)
 }
 
 // failOver lets the backup take over from a master that has lost its znode, and restarts that master as the backup.
-func (p *player) failOver() {
+func (p *fakeCluster) failOver() {
 	crashed := p.master
 	p.master = p.backup
 	p.elect(p.master)
@@ -136,32 +137,32 @@ func (p *player) failOver() {
 	p.startBackup(crashed.name.Port)
 }
 
-func (p *player) startServer(port uint16) {
+func (p *fakeCluster) startServer(port uint16) {
 	s := p.start(port, p.hbase.RegionServerAt)
 	data := payload.Encode("regionserver", payload.RegionServerInfo{})
 	p.create(s.session, "/rs/"+s.name.String(), data, zk.FlagEphemeral)
 	p.servers = append(p.servers, s)
 }
 
-func (p *player) createTable() {
+func (p *fakeCluster) createTable() {
 	p.splits = []string{"", "g", "p"}
 	p.setState(payload.TableEnabled)
 }
 
-func (p *player) setState(state payload.TableState) {
+func (p *fakeCluster) setState(state payload.TableState) {
 	p.state = state
 	p.assign()
 	p.write("/table/orders", payload.Table{State: state})
 }
 
-func (p *player) dropTable() {
+func (p *fakeCluster) dropTable() {
 	p.splits = nil
 	p.assign()
 	p.need(p.session.Delete(p.t.Context(), "/hbase/table/orders", -1))
 }
 
 // assign writes hbase:meta. The live servers get the regions in turn.
-func (p *player) assign() {
+func (p *fakeCluster) assign() {
 	var regions []fakehbase.Region
 	var tables []hbaserpc.TableSchema
 	ends := append(slices.Clone(p.splits), "")
@@ -179,22 +180,22 @@ func (p *player) assign() {
 
 type pausingListener struct {
 	net.Listener
-	of *process
+	process *process
 }
 
 func (l pausingListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	return pausingConn{c, l.of}, err
+	return pausingConn{c, l.process}, err
 }
 
 // pausingConn sends nothing while its process is paused.
 type pausingConn struct {
 	net.Conn
-	of *process
+	process *process
 }
 
 func (c pausingConn) Write(b []byte) (int, error) {
-	c.of.running.RLock()
-	defer c.of.running.RUnlock()
+	c.process.running.RLock()
+	defer c.process.running.RUnlock()
 	return c.Conn.Write(b)
 }

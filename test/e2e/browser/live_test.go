@@ -15,14 +15,14 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// step tells live.mjs what has happened.
+// step describes an event to live.mjs, which then checks the open pages.
 type step struct {
 	Name string `json:"name"`
-	// Shows has, by address, a text that the open page must come to show.
+	// Shows maps a page's address to a text that the open page must eventually show.
 	Shows map[string]string `json:"shows,omitempty"`
 	// QuietMs is how long the script waits first.
 	QuietMs int `json:"quietMs,omitempty"`
-	// Travels means that the reader goes to the past and back, in a tab of their own.
+	// Travels makes the script navigate to the past and back in a separate tab.
 	Travels bool `json:"travels,omitempty"`
 }
 
@@ -32,8 +32,8 @@ const (
 	clientsPage = "sessions?role=client"
 )
 
-// TestOpenPagesStayTrue keeps every page open while things happen in a random order. After each step, live.mjs checks
-// that each page equals a fresh load of it, agrees with the commands, and has kept what the reader did.
+// TestOpenPagesStayTrue keeps every page open while events happen in a random order. After each step, live.mjs checks
+// that each page equals a fresh load of it, agrees with the commands, and has preserved what the user did on it.
 func TestOpenPagesStayTrue(t *testing.T) {
 	suite.In(t, suite.Views)
 	seed := suite.Seed()
@@ -41,14 +41,14 @@ func TestOpenPagesStayTrue(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	args := []string{"--max-session-timeout", sessionTimeout.String()}
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: args})
-	p := newPlayer(t, members[0].Addr())
-	settle := startReader(t, members[0])
+	p := newFakeCluster(t, members[0].Addr())
+	checkStep := startReader(t, members[0])
 	pause := func(victim *process, shows map[string]string) {
 		victim.running.Lock()
 		defer victim.running.Unlock()
-		settle(step{Name: "a server is paused", Shows: shows})
+		checkStep(step{Name: "a server is paused", Shows: shows})
 	}
-	stories := []func(){
+	scenarios := []func(){
 		func() {
 			i := 1 + random.IntN(len(p.servers)-1)
 			victim := p.servers[i]
@@ -56,45 +56,45 @@ func TestOpenPagesStayTrue(t *testing.T) {
 			p.servers = slices.Delete(p.servers, i, i+1)
 			p.assign()
 			who := victim.name.Address()
-			settle(step{Name: "a region server crashes", Shows: map[string]string{"": "2 of 3", "incident": who}})
+			checkStep(step{Name: "a region server crashes", Shows: map[string]string{"": "2 of 3", "incident": who}})
 			p.startServer(victim.name.Port)
 			p.assign()
-			settle(step{Name: "it restarts", Shows: map[string]string{tablePage: p.servers[2].name.String()}})
+			checkStep(step{Name: "it restarts", Shows: map[string]string{tablePage: p.servers[2].name.String()}})
 		},
 		func() {
 			p.master.crash()
-			settle(step{Name: "the master crashes", Shows: map[string]string{"": "No master is active"}})
+			checkStep(step{Name: "the master crashes", Shows: map[string]string{"": "No master is active"}})
 			p.failOver()
 			backup := "Backup master " + p.backup.name.Address()
-			settle(step{Name: "the backup takes over", Shows: map[string]string{"": backup}})
+			checkStep(step{Name: "the backup takes over", Shows: map[string]string{"": backup}})
 		},
 		func() {
 			victim := []*process{p.master, p.backup, p.servers[1]}[random.IntN(3)]
 			pause(victim, map[string]string{"": "paused", "doctor": victim.name.Address()})
-			settle(step{Name: "it continues", Shows: map[string]string{"": "Healthy"}})
+			checkStep(step{Name: "it continues", Shows: map[string]string{"": "Healthy"}})
 		},
 		func() {
 			p.setState(payload.TableDisabled)
 			shows := map[string]string{tablePage: "DISABLED", znodePage: "ENABLED → DISABLED"}
-			settle(step{Name: "the table is disabled", Shows: shows})
+			checkStep(step{Name: "the table is disabled", Shows: shows})
 			p.dropTable()
 			shows = map[string]string{tablePage: "There is no such table", znodePage: "Deleted by"}
-			settle(step{Name: "it is dropped", Shows: shows})
+			checkStep(step{Name: "it is dropped", Shows: shows})
 			p.createTable()
-			settle(step{Name: "it is created again", Shows: map[string]string{tablePage: "ENABLED"}})
+			checkStep(step{Name: "it is created again", Shows: map[string]string{tablePage: "ENABLED"}})
 		},
 		func() {
 			p.splits = append(p.splits, "the-split")
 			p.assign()
-			settle(step{Name: "a region splits", Shows: map[string]string{tablePage: "the-split"}})
+			checkStep(step{Name: "a region splits", Shows: map[string]string{tablePage: "the-split"}})
 		},
 		func() {
 			victim := members[1+random.IntN(2)]
 			p.need(victim.Kill())
 			shows := map[string]string{"doctor": "Q2 member-down", "": "2 of 3 members"}
-			settle(step{Name: "a member dies", Shows: shows})
+			checkStep(step{Name: "a member dies", Shows: shows})
 			p.need(victim.Restart())
-			settle(step{Name: "it returns", Shows: map[string]string{"quorum": "3 of 3 members"}})
+			checkStep(step{Name: "it returns", Shows: map[string]string{"quorum": "3 of 3 members"}})
 		},
 		func() {
 			client := peer.Client(t, members[1+random.IntN(2)].Addr(), sessionTimeout)
@@ -102,33 +102,34 @@ func TestOpenPagesStayTrue(t *testing.T) {
 			p.need(err)
 			id := hbasemodel.SessionID(client.SessionID()).String()
 			shows := map[string]string{znodePage: id, clientsPage: "orders"}
-			settle(step{Name: "a client of another member sets a watch", Shows: shows})
+			checkStep(step{Name: "a client of another member sets a watch", Shows: shows})
 			client.Close()
-			settle(step{Name: "it leaves", Shows: map[string]string{znodePage: "Watchers None."}})
+			checkStep(step{Name: "it leaves", Shows: map[string]string{znodePage: "Watchers None."}})
 		},
-		func() { settle(step{Name: "two quiet minutes", QuietMs: 120_000}) },
+		func() { checkStep(step{Name: "two quiet minutes", QuietMs: 120_000}) },
 	}
-	settle(step{Name: "at the start", Shows: map[string]string{"": "Healthy"}})
-	for _, i := range random.Perm(len(stories)) {
-		stories[i]()
+	checkStep(step{Name: "at the start", Shows: map[string]string{"": "Healthy"}})
+	for _, i := range random.Perm(len(scenarios)) {
+		scenarios[i]()
 	}
-	settle(step{Name: "the reader moves in time", Travels: true})
+	checkStep(step{Name: "the reader moves in time", Travels: true})
 }
 
-// startReader runs live.mjs on a member's dashboard. The result has a step checked, and ends the test if that fails.
-func startReader(t *testing.T, member *peer.Hquorum) (settle func(step)) {
+// startReader runs live.mjs on a member's dashboard. checkStep sends a step to the script, and fails the test if the
+// script's checks fail.
+func startReader(t *testing.T, member *peer.Hquorum) (checkStep func(step)) {
 	input, steps, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	verdicts := make(chan string)
+	results := make(chan string)
 	script := Script{
 		Name: "live.mjs", Input: input, Progress: logTo(t),
 		Env:  []string{"ADMIN=" + member.AdminAddr(), "HQUORUM=" + member.Binary()},
-		Line: func(line string) { verdicts <- line },
+		Line: func(line string) { results <- line },
 	}
 	go func() {
-		defer close(verdicts)
+		defer close(results)
 		defer input.Close()
 		if err := script.Run(context.Background()); err != nil {
 			t.Error(err)
@@ -136,7 +137,7 @@ func startReader(t *testing.T, member *peer.Hquorum) (settle func(step)) {
 	}()
 	t.Cleanup(func() {
 		steps.Close()
-		for range verdicts {
+		for range results {
 		}
 	})
 	return func(s step) {
@@ -144,7 +145,7 @@ func startReader(t *testing.T, member *peer.Hquorum) (settle func(step)) {
 		if err := json.NewEncoder(steps).Encode(s); err != nil {
 			t.Fatal(err)
 		}
-		got := <-verdicts
+		got := <-results
 		if want := "ok " + s.Name; got != want {
 			t.Fatalf("got %s\nwant %s", strings.ReplaceAll(got, `\n`, "\n"), want)
 		}

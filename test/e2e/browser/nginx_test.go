@@ -19,11 +19,12 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// nested is a parent znode whose name in the API has an escaped slash.
-const nested = "/prod/hbase"
+// nestedParent is a parent znode whose name in the API has an escaped slash.
+const nestedParent = "/prod/hbase"
 
-// TestBehindNginx puts one of three members behind the manual's configuration, and lets nginx.mjs use the dashboard.
-func TestBehindNginx(t *testing.T) {
+// TestDashboardWorksBehindNginx puts one of three members behind the manual's configuration, and lets nginx.mjs use the
+// dashboard.
+func TestDashboardWorksBehindNginx(t *testing.T) {
 	suite.In(t, suite.Views)
 	members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{
 		Admin: true, Args: []string{"--hbase-checks=false"},
@@ -34,19 +35,19 @@ func TestBehindNginx(t *testing.T) {
 	for _, m := range members {
 		peer.Own(t, m)
 	}
-	addTable := playHBase(t, members[1].Addr())
-	cues := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	addTable := writeHBaseZnodes(t, members[1].Addr())
+	control := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		addTable(r.URL.Path[1:])
 	}))
-	defer cues.Close()
+	defer control.Close()
 
 	addr := startNginx(t, members[0].AdminAddr())
-	runChecks(t, "nginx.mjs", 26, "PAGE=http://"+addr+"/hq/", "CUES="+cues.URL)
+	runChecks(t, "nginx.mjs", 26, "PAGE=http://"+addr+"/hq/", "CUES="+control.URL)
 	admin := "http://ann:sesame@" + addr + "/hq"
-	for args, want := range map[string]string{"quorum": "3 members", "tables": "orders", "incident": nested} {
-		said, err := exec.Command(members[0].Binary(), args, "--admin", admin).CombinedOutput()
-		if err != nil || !strings.Contains(string(said), want) {
-			t.Errorf("hquorum %s = %s, %v; want %q", args, said, err, want)
+	for args, want := range map[string]string{"quorum": "3 members", "tables": "orders", "incident": nestedParent} {
+		output, err := exec.Command(members[0].Binary(), args, "--admin", admin).CombinedOutput()
+		if err != nil || !strings.Contains(string(output), want) {
+			t.Errorf("hquorum %s = %s, %v; want %q", args, output, err, want)
 		}
 	}
 }
@@ -70,8 +71,9 @@ func startNginx(t *testing.T, admin string) string {
 	return addr
 }
 
-// playHBase writes the znodes of a cluster whose servers answer look-ups. It returns a function that adds a table.
-func playHBase(t *testing.T, addr string) (addTable func(name string)) {
+// writeHBaseZnodes writes the znodes of a cluster whose servers answer look-ups. It returns a function that adds a
+// table.
+func writeHBaseZnodes(t *testing.T, addr string) (addTable func(name string)) {
 	client, _, err := zk.Connect([]string{addr}, time.Minute, zk.WithLogInfo(false))
 	if err != nil {
 		t.Fatal(err)
@@ -82,19 +84,20 @@ func playHBase(t *testing.T, addr string) (addTable func(name string)) {
 			t.Errorf("Create(%s) = %v; want nil", path, err)
 		}
 	}
-	for _, path := range []string{"/prod", nested, nested + "/rs", nested + "/table"} {
+	for _, path := range []string{"/prod", nestedParent, nestedParent + "/rs", nestedParent + "/table"} {
 		create(path, nil, 0)
 	}
 	h := fakehbase.Start(t)
 	h.Stock(h.Meta, h.Meta)
 	meta := payload.MetaRegionServer{Server: h.Meta, State: payload.RegionOpen}
-	create(nested+"/hbaseid", payload.Encode("master", payload.ClusterID{ID: "proxied"}), 0)
-	create(nested+"/running", payload.Encode("master", payload.NewClusterUp(time.Now())), 0)
-	create(nested+"/meta-region-server", payload.Encode("master", meta), 0)
-	create(nested+"/master", payload.Encode("master", payload.Master{Server: h.Master}), zk.FlagEphemeral)
-	create(nested+"/rs/"+h.Meta.String(), payload.Encode("regionserver", payload.RegionServerInfo{}), zk.FlagEphemeral)
+	create(nestedParent+"/hbaseid", payload.Encode("master", payload.ClusterID{ID: "proxied"}), 0)
+	create(nestedParent+"/running", payload.Encode("master", payload.NewClusterUp(time.Now())), 0)
+	create(nestedParent+"/meta-region-server", payload.Encode("master", meta), 0)
+	create(nestedParent+"/master", payload.Encode("master", payload.Master{Server: h.Master}), zk.FlagEphemeral)
+	create(nestedParent+"/rs/"+h.Meta.String(), payload.Encode("regionserver", payload.RegionServerInfo{}),
+		zk.FlagEphemeral)
 	addTable = func(name string) {
-		create(nested+"/table/"+name, payload.Encode("master", payload.Table{State: payload.TableEnabled}), 0)
+		create(nestedParent+"/table/"+name, payload.Encode("master", payload.Table{State: payload.TableEnabled}), 0)
 	}
 	addTable("orders")
 	return addTable

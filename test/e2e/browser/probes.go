@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
-// probe pretends that the servers of all clusters have answered. The third region server has no regions.
+// probe stores fake probe results for all clusters. The third region server has no regions.
 func (s *Stage) probe(outage bool) {
 	model, now := s.l.Model(), time.Now()
 	for _, c := range model.Clusters() {

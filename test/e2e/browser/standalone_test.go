@@ -34,19 +34,20 @@ func startDashboard(t *testing.T, args ...string) string {
 			return false
 		}
 		defer answer.Body.Close()
-		state, _ := io.ReadAll(answer.Body) // a part does not match
+		state, _ := io.ReadAll(answer.Body) // a partial body does not match
 		return strings.Contains(string(state), `"watching"`)
 	})
 	return "http://" + address + "/"
 }
 
-// TestDashboardOfAZooKeeper lets zookeeper.mjs watch `dashboard --zk`, which has a login that its visitors lack.
+// TestDashboardOfAZooKeeper runs zookeeper.mjs against `dashboard --zk`. The dashboard has credentials for ZooKeeper
+// that its visitors lack.
 func TestDashboardOfAZooKeeper(t *testing.T) {
 	suite.In(t, suite.Views)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{Progress: logTo(t)})
 	peer.Need(t, err)
 	peer.Own(t, zookeeper)
-	p, client := newPlayer(t, zookeeper.Addr()), peer.Client(t, zookeeper.Addr(), time.Minute)
+	p, client := newFakeCluster(t, zookeeper.Addr()), peer.Client(t, zookeeper.Addr(), time.Minute)
 	p.need(client.AddAuth("digest", []byte("joe:pw")))
 	joe := zk.DigestACL(zk.PermAll, "joe", "pw")
 	_, err = client.Create("/config", []byte(strings.Repeat("x", 5000)+"the end"), 0,
@@ -54,7 +55,7 @@ func TestDashboardOfAZooKeeper(t *testing.T) {
 	p.need(err)
 	_, err = client.Create("/private", []byte("zzsecret"), 0, joe)
 	p.need(err)
-	acts := map[string]func() error{
+	actions := map[string]func() error{
 		"/watch": func() (err error) {
 			for _, path := range []string{"/config", "/private/zzsecret"} {
 				if _, _, _, err = client.ExistsW(path); err != nil {
@@ -67,17 +68,18 @@ func TestDashboardOfAZooKeeper(t *testing.T) {
 		"/leave": func() error { p.servers[2].session.Close(); return nil },
 		"/kill":  zookeeper.Kill,
 	}
-	cues := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := acts[r.URL.Path](); err != nil {
+	control := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := actions[r.URL.Path](); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	}))
-	defer cues.Close()
+	defer control.Close()
 	page := startDashboard(t, "--zk", zookeeper.Addr(), "--zk-auth", "digest:joe:pw")
-	runChecks(t, "zookeeper.mjs", 8, "PAGE="+page, "CUES="+cues.URL, "HASH="+strings.TrimPrefix(joe[0].ID, "joe:"))
+	runChecks(t, "zookeeper.mjs", 8, "PAGE="+page, "CUES="+control.URL, "HASH="+strings.TrimPrefix(joe[0].ID, "joe:"))
 }
 
-// TestDaysWithAChangeOfClocks lets days.mjs read five days, in which Berlin's clocks go back from 03:00 to 02:00.
+// TestDaysWithAChangeOfClocks runs days.mjs on five days of history, in which Berlin's clocks go back from 03:00 to
+// 02:00.
 func TestDaysWithAChangeOfClocks(t *testing.T) {
 	suite.In(t, suite.Views)
 	dir, tree, zxid := t.TempDir(), datatree.New(), znode.Zxid(99) // the earlier transactions have been purged

@@ -17,12 +17,12 @@ import (
 
 const usualQuorum = "127.0.0.1:2181"
 
-func TestTour(t *testing.T) {
+func TestTourWorksAsPrinted(t *testing.T) {
 	suite.In(t, suite.Demo)
 	download(t)
 	for _, target := range []string{"demo", "demo-three"} {
 		for _, ports := range []string{"free", "taken"} {
-			t.Run(target+"/"+ports, func(t *testing.T) { firstHour(t, target, ports == "taken") })
+			t.Run(target+"/"+ports, func(t *testing.T) { runFirstHour(t, target, ports == "taken") })
 		}
 	}
 }
@@ -39,7 +39,7 @@ func download(t *testing.T) {
 	}
 }
 
-func firstHour(t *testing.T, target string, taken bool) {
+func runFirstHour(t *testing.T, target string, taken bool) {
 	machine, err := lab.For(t).Add()
 	peer.Need(t, err)
 	u := &user{T: t, machine: machine, dir: peer.Folder(t)}
@@ -48,30 +48,30 @@ func firstHour(t *testing.T, target string, taken bool) {
 		u.occupy(usualQuorum, "127.0.0.1:8080", "127.0.0.1:16001")
 	}
 	u.demo = u.start("TMPDIR=" + u.dir + " make " + target + " HBASE=" + string(peer.HBase26))
-	u.reads(u.demo, "Ctrl-C stops everything")
-	u.screen = u.found(`(?s)\n(The dashboard: .*)`, u.demo.LogTail(100))[0]
+	u.awaitOutput(u.demo, "Ctrl-C stops everything")
+	u.screen = u.findAll(`(?s)\n(The dashboard: .*)`, u.demo.LogTail(100))[0]
 	t.Logf("the demo ends with\n%s", u.screen)
 	if lines := strings.Count(u.screen, "\n") + 1; lines > 24 {
 		t.Errorf("got a last screen of %d lines; want at most 24", lines)
 	}
-	u.setup = u.found(`(?s)Begin with:\n(.*?)\n1\.`, u.screen)[0]
+	u.setup = u.findAll(`(?s)Begin with:\n(.*?)\n1\.`, u.screen)[0]
 	quorum := usualQuorum
 	if taken {
-		quorum = u.found(`Port 2181 is taken.* use (\S+)\.`, u.screen)[0]
+		quorum = u.findAll(`Port 2181 is taken.* use (\S+)\.`, u.screen)[0]
 	} else {
-		peer.Need(t, lacks(u.screen, "http://127.0.0.1:8080/"))
+		peer.Need(t, checkContains(u.screen, "http://127.0.0.1:8080/"))
 	}
 
 	u.dashboardShows("Healthy", "Backup master localhost:", "2 up")
 	u.runExamples(quorum)
 	u.runPrograms(quorum)
-	peer.Need(t, lacks(u.run(u.found(`(client put .*?),`, u.screen)[0]), "done"))
+	peer.Need(t, checkContains(u.run(u.findAll(`(client put .*?),`, u.screen)[0]), "done"))
 	u.takeTour()
 	if target == "demo-three" {
 		u.loseEachMember()
 	}
-	u.sees("hquorum status", "HEALTHY: 2 region servers up")
-	peer.Need(t, lacks(u.run("client scan myTable2"), "{15=Hello Word, java=Hello from Java, row1=hello}"))
+	u.runUntilOutput("hquorum status", "HEALTHY: 2 region servers up")
+	peer.Need(t, checkContains(u.run("client scan myTable2"), "{15=Hello Word, java=Hello from Java, row1=hello}"))
 	megabytes := u.memory()
 	t.Logf("the demo takes %d MB", megabytes)
 	if megabytes > 2000 {
@@ -109,19 +109,19 @@ func (u *user) occupy(addresses ...string) {
 	}
 }
 
-// runExamples runs the commands of examples/README.md. Those that last keep running during the tour, which shows
-// whether they spoil the demo.
+// runExamples runs the commands in examples/README.md. The long-running ones keep running during the tour, to show that
+// they do not disturb the demo.
 func (u *user) runExamples(quorum string) {
 	want := map[string]string{
 		"hbase": `get row "15": cf1:a = "Hello Word"`, "embed": "event: EventNodeDeleted", "master": "in office",
 		"regionserver": "registered /", "zetta": "the quorum serves",
 	}
-	commands := u.found(`(?m)^(go run .*)`, u.page("examples/README.md")+u.page("examples/hbase/README.md"))
+	commands := u.findAll(`(?m)^(go run .*)`, u.readFile("examples/README.md")+u.readFile("examples/hbase/README.md"))
 	if len(commands) != len(want)+1 {
 		u.Fatalf("got the commands %q; want one for each of %v, and hbase twice", commands, want)
 	}
 	for _, command := range commands {
-		name := u.found(`examples/(\w+)`, command)[0]
+		name := u.findAll(`examples/(\w+)`, command)[0]
 		switch {
 		case name == "zetta":
 			command += " --data " + filepath.Join(u.dir, "zetta")
@@ -129,22 +129,22 @@ func (u *user) runExamples(quorum string) {
 			command += " -quorum " + quorum
 		}
 		example := u.start(command)
-		u.reads(example, want[name])
+		u.awaitOutput(example, want[name])
 		switch name {
 		case "hbase", "embed":
-			peer.Need(u, example.Wait(patience))
+			peer.Need(u, example.Wait(waitLimit))
 		case "zetta":
 			u.interrupt(example)
 		default:
-			u.lasting = append(u.lasting, example)
+			u.runningExamples = append(u.runningExamples, example)
 		}
 	}
 }
 
-// runPrograms runs the whole programs of the README and of docs/go.md.
+// runPrograms runs the complete programs in the README and in docs/go.md.
 func (u *user) runPrograms(quorum string) {
 	run := func(page string) *peer.Process {
-		program := u.found("(?s)```go\n(package main\n.*?)```", u.page(page))[0]
+		program := u.findAll("(?s)```go\n(package main\n.*?)```", u.readFile(page))[0]
 		if quorum != usualQuorum {
 			program = strings.ReplaceAll(program, "localhost:2181", quorum)
 		}
@@ -152,32 +152,32 @@ func (u *user) runPrograms(quorum string) {
 		peer.Need(u, os.WriteFile(file, []byte(program), 0o600))
 		return u.start("go run " + file)
 	}
-	master := u.found(`(?m)^master +localhost:(\d+)`, u.run("hquorum status"))[0]
-	meta := u.found(`(?m)^meta +OPEN on (\S+)`, u.run("hquorum status"))[0]
+	master := u.findAll(`(?m)^master +localhost:(\d+)`, u.run("hquorum status"))[0]
+	meta := u.findAll(`(?m)^meta +OPEN on (\S+)`, u.run("hquorum status"))[0]
 
 	follower := run("README.md")
-	u.reads(follower, "master: localhost,"+master)
-	u.reads(follower, "localhost,16021")
+	u.awaitOutput(follower, "master: localhost,"+master)
+	u.awaitOutput(follower, "localhost,16021")
 	u.interrupt(follower)
 
 	views := run("docs/go.md")
-	peer.Need(u, views.Wait(patience))
-	peer.Need(u, lacks(views.LogTail(20), "active master: localhost:"+master, "backup master: localhost:",
+	peer.Need(u, views.Wait(waitLimit))
+	peer.Need(u, checkContains(views.LogTail(20), "active master: localhost:"+master, "backup master: localhost:",
 		"region server: localhost:16020", "hbase:meta: "+meta+" OPEN", "table: myTable2 ENABLED"))
 }
 
-// takeTour pastes each step, and waits for the words that it promises, in the terminal and on the dashboard.
+// takeTour runs each step of the tour, and waits for the promised text in the terminal and on the dashboard.
 func (u *user) takeTour() {
-	texts, commands := u.found(`(?m)^\d\. (.*)`, u.screen), u.found(`(?m)^\d\. .*\n +(.*)`, u.screen)
+	texts, commands := u.findAll(`(?m)^\d\. (.*)`, u.screen), u.findAll(`(?m)^\d\. .*\n +(.*)`, u.screen)
 	onDashboard := map[string][]string{
 		"pid master": {"over in", "crashed"}, "pid meta": {"1 up, 1 down"}, "pid leader": {"2 of 3 members"},
 		"hquorum incident": {"Servers that left"}, "client scan": {"Healthy", "Backup master localhost:", "2 up"},
 	}
 	for i, command := range commands {
-		out, want := u.run(command), u.found(`"([^"]+)"`, texts[i])
+		out, want := u.run(command), u.findAll(`"([^"]+)"`, texts[i])
 		u.Logf("$ %s\n%s", command, out)
-		if lacks(out, want...) != nil { // a slow machine needs more time than the step's sleep
-			u.sees(command[strings.LastIndex(command, ";")+1:], want...)
+		if checkContains(out, want...) != nil { // a slow machine needs more time than the step's sleep
+			u.runUntilOutput(command[strings.LastIndex(command, ";")+1:], want...)
 		}
 		for part, shown := range onDashboard {
 			if strings.Contains(command, part) {
@@ -185,23 +185,23 @@ func (u *user) takeTour() {
 			}
 		}
 		if strings.Contains(command, "pid meta") { // the examples know only one member, which may die next
-			for _, example := range u.lasting {
+			for _, example := range u.runningExamples {
 				u.interrupt(example)
 			}
 		}
 	}
-	u.reads(u.demo, "has started again")
+	u.awaitOutput(u.demo, "has started again")
 }
 
 // loseEachMember checks that the tour's commands work without any one member, and that the demo brings it back.
 func (u *user) loseEachMember() {
-	example := u.found(`(go run .*)`, u.screen)[0]
+	example := u.findAll(`(go run .*)`, u.screen)[0]
 	for _, name := range []string{"n0", "n1", "n2"} {
 		u.dashboardShows("Healthy", "3 of 3 members")
 		back := fmt.Sprintf("hquorum server %s has started again", name)
 		before := strings.Count(u.demo.LogTail(100), back)
 		u.run("kill -9 $(pid " + name + "); hquorum status; pid master; pid meta; hquorum incident; " + example)
-		poll.Until(u, patience, back, func() bool { return strings.Count(u.demo.LogTail(100), back) > before })
+		poll.Until(u, waitLimit, back, func() bool { return strings.Count(u.demo.LogTail(100), back) > before })
 	}
 	u.dashboardShows("Healthy", "3 of 3 members")
 }

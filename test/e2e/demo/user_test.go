@@ -25,19 +25,19 @@ import (
 
 const checkout = "../../.."
 
-// patience bounds each wait. The test judges outcomes, and not speed.
-const patience = 4 * time.Minute
+// waitLimit bounds each wait. It is generous, because the test checks outcomes and not speed.
+const waitLimit = 4 * time.Minute
 
-// user sits at a machine, with the demo in one terminal.
+// user simulates a user at a machine, with the demo running in one terminal.
 type user struct {
 	*testing.T
 	machine *lab.Machine
 	dir     string
 	demo    *peer.Process
-	screen  string // the demo's last one
+	screen  string // the demo's closing screen
 	setup   string // the commands with which the tour begins
-	// lasting are the examples that still run.
-	lasting []*peer.Process
+	// runningExamples are the examples that still run.
+	runningExamples []*peer.Process
 }
 
 // start runs a command in a terminal of its own.
@@ -48,7 +48,7 @@ func (u *user) start(command string) *peer.Process {
 	log.Close()
 	p, err := peer.Start(log.Name(), u.shell(command).Args...)
 	peer.Need(u, err)
-	u.Cleanup(func() { _ = syscall.Kill(-p.Pid(), syscall.SIGKILL) }) // it fails if all have ended
+	u.Cleanup(func() { _ = syscall.Kill(-p.Pid(), syscall.SIGKILL) }) // fails if the group has exited
 	return p
 }
 
@@ -56,10 +56,10 @@ func (u *user) shell(command string) *exec.Cmd {
 	return u.machine.Command("bash", "-ec", "cd "+checkout+"\n"+u.setup+"\n"+command)
 }
 
-// reads waits until a terminal shows a text.
-func (u *user) reads(p *peer.Process, text string) {
+// awaitOutput waits until a terminal shows a text.
+func (u *user) awaitOutput(p *peer.Process, text string) {
 	u.Helper()
-	poll.UntilNil(u, patience, fmt.Sprintf("%q", text), func() error {
+	poll.UntilNil(u, waitLimit, fmt.Sprintf("%q", text), func() error {
 		alive := p.Alive()
 		if p.Said(text) {
 			return nil
@@ -75,7 +75,7 @@ func (u *user) reads(p *peer.Process, text string) {
 func (u *user) interrupt(p *peer.Process) {
 	u.Helper()
 	peer.Need(u, syscall.Kill(-p.Pid(), syscall.SIGINT))
-	poll.Until(u, patience, "the end after Ctrl-C", func() bool { return syscall.Kill(-p.Pid(), 0) != nil })
+	poll.Until(u, waitLimit, "the end after Ctrl-C", func() bool { return syscall.Kill(-p.Pid(), 0) != nil })
 }
 
 // run runs a command that must succeed, and returns its output.
@@ -88,14 +88,14 @@ func (u *user) run(command string) string {
 	return string(out)
 }
 
-// sees repeats a command until it prints all of want.
-func (u *user) sees(command string, want ...string) {
+// runUntilOutput repeats a command until it prints all of want.
+func (u *user) runUntilOutput(command string, want ...string) {
 	u.Helper()
-	poll.UntilNil(u, patience, command, func() error { return lacks(u.run(command), want...) })
+	poll.UntilNil(u, waitLimit, command, func() error { return checkContains(u.run(command), want...) })
 }
 
-// lacks returns an error unless a text has all of want, wherever its lines break.
-func lacks(text string, want ...string) error {
+// checkContains returns an error unless text contains all of want, ignoring line breaks.
+func checkContains(text string, want ...string) error {
 	flat := strings.Join(strings.Fields(text), " ")
 	if slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(flat, part) }) {
 		return fmt.Errorf("got\n%s\nwant %q", text, want)
@@ -103,8 +103,8 @@ func lacks(text string, want ...string) error {
 	return nil
 }
 
-// found returns the first group of each match of a pattern, of which there must be one.
-func (u *user) found(pattern, text string) (all []string) {
+// findAll returns the first group of each match of a pattern. It fails the test if there is no match.
+func (u *user) findAll(pattern, text string) (all []string) {
 	u.Helper()
 	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 		all = append(all, match[1])
@@ -119,7 +119,7 @@ func (u *user) found(pattern, text string) (all []string) {
 func (u *user) dashboardShows(want ...string) {
 	u.Helper()
 	dial := func(_ context.Context, _, address string) (net.Conn, error) { return u.machine.Dial(address) }
-	browser := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: patience}
+	browser := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: waitLimit}
 	tags := regexp.MustCompile(`<[^>]*>`)
 	look := func(url string) error {
 		response, err := browser.Get(url)
@@ -131,10 +131,10 @@ func (u *user) dashboardShows(want ...string) {
 		if err != nil {
 			return err
 		}
-		return lacks(html.UnescapeString(tags.ReplaceAllString(string(page), " ")), want...)
+		return checkContains(html.UnescapeString(tags.ReplaceAllString(string(page), " ")), want...)
 	}
-	poll.UntilNil(u, patience, "the dashboard", func() (err error) {
-		for _, url := range u.found(`(http://\S+)`, u.screen) {
+	poll.UntilNil(u, waitLimit, "the dashboard", func() (err error) {
+		for _, url := range u.findAll(`(http://\S+)`, u.screen) {
 			err = look(url)
 			if err == nil {
 				break
@@ -165,15 +165,15 @@ func (u *user) memory() int {
 	for _, folder := range u.processes() {
 		text, err := os.ReadFile(folder + "/smaps_rollup")
 		peer.Need(u, err)
-		kilobytes, err := strconv.Atoi(u.found(`Pss:\s+(\d+)`, string(text))[0])
+		kilobytes, err := strconv.Atoi(u.findAll(`Pss:\s+(\d+)`, string(text))[0])
 		peer.Need(u, err)
 		total += kilobytes
 	}
 	return total * 1024 / 1e6
 }
 
-// page returns a file of the checkout.
-func (u *user) page(name string) string {
+// readFile returns a file of the checkout.
+func (u *user) readFile(name string) string {
 	text, err := os.ReadFile(filepath.Join(checkout, name))
 	peer.Need(u, err)
 	return string(text)

@@ -12,19 +12,20 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestDoctorTellsAbortFromStop ends region servers in ways that look the same to the quorum: each deletes its znode.
-func TestDoctorTellsAbortFromStop(t *testing.T) {
+// TestDoctorDistinguishesAbortFromStop stops and aborts region servers. To the quorum these look the same, because each
+// server deletes its znode.
+func TestDoctorDistinguishesAbortFromStop(t *testing.T) {
 	suite.In(t, suite.Doctor)
 	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		peer.RunSideBySide(t, string(version), func(t *testing.T) {
 			options := peer.HBaseOptions{Version: version, Masters: 1, RegionServers: 1, SessionTimeout: usualTimeout}
-			startWard(t, options).exits()
+			startWatchedCluster(t, options).checkDepartureCauses()
 		})
 	}
 }
 
-func (w *ward) exits() {
+func (w *watchedCluster) checkDepartureCauses() {
 	want := map[string][]string{}
 	server, name := w.addRegionServer()
 	w.terminate(server) // the first master has no web UI
@@ -45,7 +46,7 @@ func (w *ward) exits() {
 	w.awaitDepartures(want)
 	w.log("%s", w.ask(w.views()[0], "status"))
 
-	w.must(w.cluster.KillAll()) // so that nobody can be asked again
+	w.must(w.cluster.KillAll()) // so that the causes cannot be fetched from HBase again
 	w.restartQuorum()
 	w.awaitDepartures(want)
 	got := w.ask(w.views()[2], "incident")
@@ -55,7 +56,7 @@ func (w *ward) exits() {
 }
 
 // addRegionServer starts a region server, waits until it serves, and returns it with its full name.
-func (w *ward) addRegionServer() (server *peer.HBaseServer, name string) {
+func (w *watchedCluster) addRegionServer() (server *peer.HBaseServer, name string) {
 	server, err := w.cluster.Start(peer.RegionServer)
 	w.must(err)
 	w.must(w.cluster.AwaitStatus(w.ctx, 2*spare, "another region server", func(s peer.Status) bool {
@@ -70,7 +71,7 @@ func (w *ward) addRegionServer() (server *peer.HBaseServer, name string) {
 }
 
 // restartMasterWithWebUI replaces the master. The jars come without web pages, but /dump needs none.
-func (w *ward) restartMasterWithWebUI() {
+func (w *watchedCluster) restartMasterWithWebUI() {
 	port, err := peer.FreePort()
 	w.must(err)
 	webPort, err := peer.FreePort()
@@ -85,7 +86,7 @@ func (w *ward) restartMasterWithWebUI() {
 }
 
 // restartQuorum kills all members, and starts them again.
-func (w *ward) restartQuorum() {
+func (w *watchedCluster) restartQuorum() {
 	for _, m := range w.members {
 		w.must(m.Kill())
 	}
@@ -98,7 +99,7 @@ func (w *ward) restartQuorum() {
 }
 
 // awaitDepartures waits until each member's `rs --dead` has a line for each server, with all the given parts.
-func (w *ward) awaitDepartures(want map[string][]string) {
+func (w *watchedCluster) awaitDepartures(want map[string][]string) {
 	w.t.Helper()
 	for _, view := range w.views()[:len(w.members)] {
 		w.must(w.await(2*spare, "the departures", func(context.Context) (bool, error) {

@@ -10,10 +10,11 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestAllAddressesChange follows the manual's steps, and then reads the earlier rows.
+// TestAllAddressesChange follows the manual's steps for a quorum whose addresses have all changed, and then reads the
+// rows that were written before.
 func TestAllAddressesChange(t *testing.T) {
 	suite.In(t, suite.Routine)
-	w := startWard(t, peer.HBaseOptions{})
+	w := startWatchedCluster(t, peer.HBaseOptions{})
 	page := manual.Read(t, "backups.md", "## All addresses have changed at once")
 	last, others := w.members[0], w.members[1:]
 
@@ -51,8 +52,8 @@ func TestAllAddressesChange(t *testing.T) {
 
 	page.Says("`hquorum quorum` says 3 of 3, and `hquorum status` says HEALTHY")
 	w.awaitHealthy()
-	if said := w.ask(w.views()[0], "quorum"); !strings.Contains(said, "3 of 3") {
-		t.Errorf("hquorum quorum: got %s; want 3 of 3", said)
+	if output := w.ask(w.views()[0], "quorum"); !strings.Contains(output, "3 of 3") {
+		t.Errorf("hquorum quorum: got %s; want 3 of 3", output)
 	}
 	w.must(w.readable())
 }

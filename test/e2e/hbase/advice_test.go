@@ -16,13 +16,14 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestAdviceKeepsRows stages what HBase cannot mend by itself, does what the doctor prints, and counts the rows.
+// TestAdviceKeepsRows causes outages from which HBase cannot recover by itself, follows the doctor's advice, and checks
+// that no row is lost.
 func TestAdviceKeepsRows(t *testing.T) {
 	suite.In(t, suite.RepairOutages)
 	for _, c := range []struct {
 		name  string
 		older peer.HBaseVersion
-		play  func(*set)
+		play  func(*stagedCluster)
 	}{
 		{"all-recoveries-lost", peer.HBase22, loseAllRecoveries},
 		{"meta-recovery-lost", peer.HBase22, loseMetaRecovery},
@@ -33,7 +34,7 @@ func TestAdviceKeepsRows(t *testing.T) {
 	} {
 		for _, version := range []peer.HBaseVersion{peer.HBase26, c.older} {
 			peer.RunSideBySide(t, fmt.Sprint(version, "/", c.name), func(t *testing.T) {
-				s := startSet(t, version)
+				s := startStagedCluster(t, version)
 				c.play(s)
 				s.countRows()
 			})
@@ -43,29 +44,29 @@ func TestAdviceKeepsRows(t *testing.T) {
 		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
 		peer.Need(t, err)
 		peer.Own(t, etcd)
-		s := startSet(t, peer.HBase25, etcd.Endpoint())
+		s := startStagedCluster(t, peer.HBase25, etcd.Endpoint())
 		deleteCluster(s)
 		s.countRows()
 	})
 }
 
-// screen returns the current problems as the first member's doctor prints them.
-func (w *ward) screen() string {
+// doctorOutput returns the current findings as the first member's doctor prints them.
+func (w *watchedCluster) doctorOutput() string {
 	current, _, _ := strings.Cut(w.ask(w.views()[0], "doctor"), "\nResolved")
 	return current
 }
 
 var loggedCondition = regexp.MustCompile(`says "([^"]+)"`)
 
-// obey runs each command of HBCK2 on the screen once, from top to bottom, until the verdict is HEALTHY.
-func (s *set) obey() {
+// followAllAdvice runs each HBCK2 command that the doctor prints, once and in order, until the verdict is HEALTHY.
+func (s *stagedCluster) followAllAdvice() {
 	done := map[string]bool{}
 	s.must(s.await(5*spare, "HEALTHY after the advice", func(context.Context) (bool, error) {
 		time.Sleep(3 * time.Second)
 		if verdicts, _ := s.verdicts(); verdicts[0].healthy() {
 			return true, nil
 		}
-		screen := s.screen()
+		screen := s.doctorOutput()
 		text := strings.Join(strings.Fields(screen), " ")
 		if line := loggedCondition.FindStringSubmatch(text); line != nil && !s.master.Said(line[1]) {
 			return false, fmt.Errorf("the master has not logged %q", line[1])
@@ -86,10 +87,10 @@ func (s *set) obey() {
 
 // loseRecoveries leaves HBase as if the recoveries of some servers had stuck, and an operator had then killed all
 // servers, removed the master's procedures, and started them again.
-func (s *set) loseRecoveries(names ...string) {
-	s.kill(s.master, s.keeper, s.victim)
+func (s *stagedCluster) loseRecoveries(names ...string) {
+	s.kill(s.master, s.survivor, s.victim)
 	script := peer.Client(s.t, s.quorum.Addr(), time.Minute) // hbase-daemon.sh removes the znodes of dead servers
-	for _, znode := range []string{"master", "rs/" + s.keeperName, "rs/" + s.victimName} {
+	for _, znode := range []string{"master", "rs/" + s.survivorName, "rs/" + s.victimName} {
 		err := script.Delete("/hbase/"+znode, -1)
 		if !errors.Is(err, zk.ErrNoNode) {
 			s.must(err)
@@ -100,25 +101,25 @@ func (s *set) loseRecoveries(names ...string) {
 	}
 	s.stage("move-aside", "/hbase/MasterData")
 	s.stage("move-aside", "/hbase/MasterProcWALs") // up to HBase 2.2
-	s.supervise(&s.master, &s.keeper, &s.victim)
+	s.supervise(&s.master, &s.survivor, &s.victim)
 }
 
-// loseAllRecoveries leads to A1, and then to A3 and A5 together.
-func loseAllRecoveries(s *set) {
+// loseAllRecoveries causes the finding A1, and then A3 and A5 together.
+func loseAllRecoveries(s *stagedCluster) {
 	s.closeTarget()
-	s.loseRecoveries(s.keeperName, s.victimName)
-	s.obey()
+	s.loseRecoveries(s.survivorName, s.victimName)
+	s.followAllAdvice()
 }
 
 // loseMetaRecovery leaves the master busy with the victim's recovery, which waits for hbase:meta for ever.
-func loseMetaRecovery(s *set) {
-	s.loseRecoveries(s.keeperName)
-	s.obey()
+func loseMetaRecovery(s *stagedCluster) {
+	s.loseRecoveries(s.survivorName)
+	s.followAllAdvice()
 }
 
 // loseClosingRegion lets the victim hang while its last region is being moved away.
-func loseClosingRegion(s *set) {
-	s.stage("drain", s.victimName, s.keeperName, s.target.Encoded)
+func loseClosingRegion(s *stagedCluster) {
+	s.stage("drain", s.victimName, s.survivorName, s.target.Encoded)
 	s.must(s.victim.Signal(syscall.SIGSTOP))
 	s.moveTarget()
 	s.must(s.await(spare, "the target to be closing", func(context.Context) (bool, error) {
@@ -126,5 +127,5 @@ func loseClosingRegion(s *set) {
 	}))
 	time.Sleep(2 * time.Second) // the master logs that before it writes it
 	s.loseRecoveries(s.victimName)
-	s.obey()
+	s.followAllAdvice()
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// fewest is the number of puts that a window needs to count as being under load.
-const fewest = 20
+// minPuts is the number of puts that a window needs to count as being under load.
+const minPuts = 20
 
 // busy is a scenario whose clients put and get all the time.
 type busy struct {
@@ -41,10 +41,12 @@ func (b *busy) begin() (err error) {
 	return err
 }
 
-// report logs how long HBase's client had to wait since the last cut of the load. It first lets the
-// load run until the window has enough puts.
+// report logs how long HBase's client had to wait in the load's current window, and starts a new window. It first lets
+// the load run until the window has enough puts.
 func (b *busy) report(what string) error {
-	if err := b.await(spare, fmt.Sprintf("%d puts", fewest), func(context.Context) (bool, error) { return b.load.count(put) >= fewest, nil }); err != nil {
+	if err := b.await(spare, fmt.Sprintf("%d puts", minPuts), func(context.Context) (bool, error) {
+		return b.load.count(put) >= minPuts, nil
+	}); err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	window := b.load.cut()
@@ -61,8 +63,8 @@ func (b *busy) report(what string) error {
 	return nil
 }
 
-// unharmed fails if an HBase server has exited or is aborting, or if the master's view of the cluster has changed.
-func (b *busy) unharmed() error {
+// checkUnharmed fails if an HBase server has exited or is aborting, or if the master's view of the cluster has changed.
+func (b *busy) checkUnharmed() error {
 	var problems []error
 	for _, server := range b.cluster.Servers {
 		log, err := os.ReadFile(server.LogFile)
@@ -78,13 +80,13 @@ func (b *busy) unharmed() error {
 	status, err := b.client.Status(ctx)
 	if err != nil {
 		problems = append(problems, err)
-	} else if was, is := inOrder(b.before), inOrder(status); was != is {
+	} else if was, is := sortedStatus(b.before), sortedStatus(status); was != is {
 		problems = append(problems, fmt.Errorf("the master saw %s, and now %s", was, is))
 	}
 	return errors.Join(problems...)
 }
 
-func inOrder(s peer.Status) string {
+func sortedStatus(s peer.Status) string {
 	slices.Sort(s.Backups)
 	slices.Sort(s.RegionServers)
 	return fmt.Sprintf("%+v", s)
@@ -97,23 +99,23 @@ func (b *busy) readBack() error {
 	return b.load.verdict()
 }
 
-// nobodyLeft fails if hquorum, asked as an operator would ask it, lists a server that has left.
-func (b *busy) nobodyLeft(h *peer.Hquorum) error {
-	left, err := b.leavers(h)
+// checkNoDepartures fails if `hquorum rs --dead` lists a departed server.
+func (b *busy) checkNoDepartures(h *peer.Hquorum) error {
+	left, err := b.departedServers(h)
 	if err == nil && len(left) > 0 {
 		err = fmt.Errorf("%s says that %s left: %s", h.Name, left[0].Name, left[0].Explanation)
 	}
 	return err
 }
 
-// leavers returns the result of `hquorum rs --dead`, once h has begun to watch the cluster.
-func (b *busy) leavers(h *peer.Hquorum) (left []*hbasemodel.Leaver, err error) {
+// departedServers returns the result of `hquorum rs --dead`, once h has begun to watch the cluster.
+func (b *busy) departedServers(h *peer.Hquorum) (left []*hbasemodel.Leaver, err error) {
 	return left, b.await(spare, "hquorum rs --dead", func(ctx context.Context) (bool, error) {
 		cmd := exec.CommandContext(ctx, h.Binary(), "rs", "--dead", "--cluster", "/hbase", "-o", "json", "--admin", "http://"+h.AdminAddr())
-		var text, complaint bytes.Buffer
-		cmd.Stdout, cmd.Stderr = &text, &complaint
+		var text, stderr bytes.Buffer
+		cmd.Stdout, cmd.Stderr = &text, &stderr
 		if err := cmd.Run(); err != nil {
-			return false, fmt.Errorf("%w: %s", err, complaint.String())
+			return false, fmt.Errorf("%w: %s", err, stderr.String())
 		}
 		var answer api.List[hbasemodel.Leaver]
 		if err := json.Unmarshal(text.Bytes(), &answer); err != nil {

@@ -18,16 +18,16 @@ import (
 func TestChecksRunNoForeignCoprocessor(t *testing.T) {
 	suite.In(t, suite.Doctor)
 	peer.ShareCores(t)
-	peer.RunSideBySide(t, "members", func(t *testing.T) { startSet(t, peer.HBase26).avoidsTraps() })
+	peer.RunSideBySide(t, "members", func(t *testing.T) { startStagedCluster(t, peer.HBase26).avoidsTraps() })
 	peer.RunSideBySide(t, "etcd", func(t *testing.T) {
 		etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{})
 		peer.Need(t, err)
 		peer.Own(t, etcd)
-		startSet(t, peer.HBase22, etcd.Endpoint()).avoidsTraps()
+		startStagedCluster(t, peer.HBase22, etcd.Endpoint()).avoidsTraps()
 	})
 }
 
-func (s *set) avoidsTraps() {
+func (s *stagedCluster) avoidsTraps() {
 	s.must(s.cluster.AddClass(s.ctx, "testdata/Trap.java"))
 	s.avoidsTrapsOnTables()
 	s.findsLostFilesBesideTraps()
@@ -37,8 +37,9 @@ func (s *set) avoidsTraps() {
 	s.springsTrap()
 }
 
-// leavesAlone waits until the doctor of each view names exactly these tables. No server may have aborted by then.
-func (s *set) leavesAlone(tables ...string) {
+// expectSkippedTables waits until the doctor of each view names exactly these tables. No server may have aborted by
+// then.
+func (s *stagedCluster) expectSkippedTables(tables ...string) {
 	s.t.Helper()
 	want := "do not read " + strings.Join(tables, ", ") + ": a read might run the coprocessor Trap."
 	for _, view := range s.views() {
@@ -55,7 +56,7 @@ func (s *set) leavesAlone(tables ...string) {
 	s.log("%s\n%s", s.ask(s.views()[1], "status"), s.ask(s.views()[1], "doctor"))
 }
 
-func (s *set) expectNoAbort() {
+func (s *stagedCluster) expectNoAbort() {
 	s.t.Helper()
 	for _, server := range s.cluster.Servers {
 		if server.Said("hquorum has passed") {
@@ -64,8 +65,9 @@ func (s *set) expectNoAbort() {
 	}
 }
 
-// avoidsTrapsOnTables alters one table after the other, so that some reopen between a report and a read.
-func (s *set) avoidsTrapsOnTables() {
+// avoidsTrapsOnTables alters one table after the other, so that some regions reopen between their server's report and
+// hquorum's read.
+func (s *stagedCluster) avoidsTrapsOnTables() {
 	tables := []string{"a0", "a1", "a2", "a3", "a4", "a5"}
 	for _, name := range tables {
 		s.must(s.client.Create(s.ctx, name, family))
@@ -78,52 +80,53 @@ func (s *set) avoidsTrapsOnTables() {
 	}
 	s.java("Trap", "create", "cards")
 	s.startClients("cards", "250 batch get")
-	s.leavesAlone(append(tables, "cards")...)
+	s.expectSkippedTables(append(tables, "cards")...)
 }
 
-func (s *set) findsLostFilesBesideTraps() {
-	s.flushJudged()
+func (s *stagedCluster) findsLostFilesBesideTraps() {
+	s.flushJudgeTable()
 	s.stage("delete-files", s.target.Encoded)
-	s.log("%s", s.diagnosed("C6 Reads of table judged", "FileNotFound"))
+	s.log("%s", s.awaitFinding("C6 Reads of table judged", "FileNotFound"))
 	s.truncate()
 }
 
-// avoidsTrapsOnServers restarts one server after the other with the settings of hbase-site.xml. The first one to return
-// gets all regions, so that its tables explain its coprocessors.
-func (s *set) avoidsTrapsOnServers() {
-	for _, server := range []**peer.HBaseServer{&s.victim, &s.keeper, &s.master} {
+// avoidsTrapsOnServers restarts one server after the other with the coprocessor configured as in hbase-site.xml. The
+// first one to return gets all regions, so that its tables account for the coprocessors that it reports.
+func (s *stagedCluster) avoidsTrapsOnServers() {
+	for _, server := range []**peer.HBaseServer{&s.victim, &s.survivor, &s.master} {
 		s.terminate(*server)
 		var err error
 		*server, err = s.cluster.StartAt((*server).Role, (*server).Port,
 			"hbase.coprocessor.region.classes=Trap", "hbase.coprocessor.master.classes=Trap")
 		s.must(err)
-		s.revive()
+		s.restartDeadServers()
 		s.must(s.cluster.AwaitRecovery(s.ctx, 2*spare))
 		if server != &s.victim {
-			s.leavesAlone("a0", "a1", "a2", "a3", "a4", "a5", "cards", "hbase:meta", "hbase:namespace", "hbase:quota",
-				judged, newTable, table)
+			s.expectSkippedTables("a0", "a1", "a2", "a3", "a4", "a5", "cards", "hbase:meta", "hbase:namespace",
+				"hbase:quota",
+				judgeTable, newTable, table)
 		}
 	}
 }
 
-func (s *set) findsOfflineRowsBehindTraps() {
-	regions, err := s.client.Regions(s.ctx, judged)
+func (s *stagedCluster) findsOfflineRowsBehindTraps() {
+	regions, err := s.client.Regions(s.ctx, judgeTable)
 	s.must(err)
 	s.stage("unassign", regions[3].Name)
-	s.log("%s", s.diagnosed("A5 Some rows of table judged are offline", `the rows from "3" to "4"`))
-	s.must(s.client.Disable(s.ctx, judged))
+	s.log("%s", s.awaitFinding("A5 Some rows of table judged are offline", `the rows from "3" to "4"`))
+	s.must(s.client.Disable(s.ctx, judgeTable))
 	s.awaitHealthy()
-	s.countRows(judged)
+	s.countRows(judgeTable)
 	s.expectNoAbort()
 }
 
-// springsTrap shows that a scan would have aborted a server.
-func (s *set) springsTrap() {
+// springsTrap verifies that the trap works: a scan aborts a server.
+func (s *stagedCluster) springsTrap() {
 	_, server := s.region("hbase:meta")
 	client := hbaserpc.NewClient(hbaserpc.Options{})
 	defer client.Close()
 	address := fmt.Sprint("127.0.0.1:", server.Port)
 	in := &hbaserpc.ScanRequest{Region: &hbaserpc.MetaRegion, Scan: &hbaserpc.Scan{}, CloseScanner: true}
-	_, _ = client.Call(s.ctx, address, hbaserpc.ClientService, "Scan", in, nil, &hbaserpc.Empty{}) // the log tells
+	_, _ = client.Call(s.ctx, address, hbaserpc.ClientService, "Scan", in, nil, &hbaserpc.Empty{}) // see the log
 	poll.Until(s.t, spare, "an abort", func() bool { return server.Said("hquorum has passed") })
 }

@@ -17,8 +17,8 @@ import (
 // time between two hquorum servers with the same znodes. Then it closes a region at the worst moment: just after its
 // row has been read.
 func BenchmarkChecks(b *testing.B) {
-	const window = 150 * time.Second // three censuses
-	fake := startStandIns(b)
+	const window = 150 * time.Second // three rounds of region counts
+	fake := startFakeCluster(b)
 	var servers []*peer.Hquorum
 	for _, on := range []string{"true", "false"} {
 		h, err := peer.StartHquorum(b.Context(), peer.HquorumOptions{

@@ -15,9 +15,9 @@ import (
 // server are unavailable for that long.
 const usualTimeout = 90 * time.Second
 
-// TestCrashes kills each kind of HBase server under a load of puts, with HBase's default session
+// TestCrashesAreDetectedAtOnce kills each kind of HBase server under a load of puts, with HBase's default session
 // timeout. The quorum must detect each crash at once, and must leave a paused server alone.
-func TestCrashes(t *testing.T) {
+func TestCrashesAreDetectedAtOnce(t *testing.T) {
 	suite.In(t, suite.HBase)
 	s := start(t, peer.KindCluster, peer.HBaseOptions{
 		Version:        peer.HBase26,
@@ -27,8 +27,12 @@ func TestCrashes(t *testing.T) {
 	})
 	for _, step := range []step{
 		createTable, putGetScan, splitRegion,
-		crash("of a region server", func(s *scenario) ([]*peer.HBaseServer, error) { return s.serving(table) }),
-		crash("of the one with hbase:meta", func(s *scenario) ([]*peer.HBaseServer, error) { return s.serving("hbase:meta") }),
+		crash("of a region server", func(s *scenario) ([]*peer.HBaseServer, error) {
+			return s.firstRegionServer(table)
+		}),
+		crash("of the one with hbase:meta", func(s *scenario) ([]*peer.HBaseServer, error) {
+			return s.firstRegionServer("hbase:meta")
+		}),
 		crash("of the active master", func(s *scenario) ([]*peer.HBaseServer, error) {
 			status, err := s.client.Status(s.ctx)
 			if err != nil {
@@ -41,7 +45,7 @@ func TestCrashes(t *testing.T) {
 			all := s.live(peer.RegionServer)
 			return all[:2], nil
 		}),
-		standStill, shutDown,
+		pauseRegionServer, shutDown,
 	} {
 		s.run(step)
 	}
@@ -101,8 +105,8 @@ func crash(of string, victims func(*scenario) ([]*peer.HBaseServer, error)) step
 	}}
 }
 
-// standStill pauses a region server for longer than it takes to detect a crash.
-var standStill = step{"a region server stands still", func(s *scenario) error {
+// pauseRegionServer pauses a region server for longer than it takes to detect a crash.
+var pauseRegionServer = step{"a region server stands still", func(s *scenario) error {
 	paused := s.live(peer.RegionServer)[0]
 	if err := paused.Signal(syscall.SIGSTOP); err != nil {
 		return err
@@ -117,8 +121,8 @@ var standStill = step{"a region server stands still", func(s *scenario) error {
 	})
 }}
 
-// serving returns the server of a table's first region.
-func (s *scenario) serving(table string) ([]*peer.HBaseServer, error) {
+// firstRegionServer returns the server of a table's first region.
+func (s *scenario) firstRegionServer(table string) ([]*peer.HBaseServer, error) {
 	region, err := s.client.Locate(s.ctx, table, "")
 	if err != nil {
 		return nil, err

@@ -16,9 +16,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestCrashesOfVersions kills a region server and the active master in the other major versions of
+// TestCrashesOfOtherVersionsAreDetected kills a region server and the active master in the other major versions of
 // HBase. It checks only their znodes, because HBase 1 has a different client API.
-func TestCrashesOfVersions(t *testing.T) {
+func TestCrashesOfOtherVersionsAreDetected(t *testing.T) {
 	suite.In(t, suite.HBase)
 	for _, version := range []peer.HBaseVersion{peer.HBase17, peer.HBase30} {
 		t.Run(string(version), func(t *testing.T) {
@@ -45,14 +45,15 @@ func TestCrashesOfVersions(t *testing.T) {
 					return len(all) == 4, err
 				})
 			}})
-			s.run(crashSeen(client, peer.RegionServer))
-			s.run(crashSeen(client, peer.Master))
+			s.run(crashAndAwaitExpiry(client, peer.RegionServer))
+			s.run(crashAndAwaitExpiry(client, peer.Master))
 		})
 	}
 }
 
-// crashSeen kills a region server or the active master. Its session must end soon, and the others must survive.
-func crashSeen(client *zk.Conn, role peer.Role) step {
+// crashAndAwaitExpiry kills a region server or the active master. Its session must end soon, and the others must
+// survive.
+func crashAndAwaitExpiry(client *zk.Conn, role peer.Role) step {
 	return step{"crash of a " + string(role), func(s *scenario) error {
 		want, active, err := registered(client)
 		if err != nil {

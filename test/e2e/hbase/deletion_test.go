@@ -19,7 +19,7 @@ import (
 )
 
 // zkcli runs the class of `hbase zkcli`.
-func (w *ward) zkcli(args ...string) error {
+func (w *watchedCluster) zkcli(args ...string) error {
 	command := w.cluster.Java(128, "org.apache.hadoop.hbase.zookeeper.ZKMainServer", args...)
 	if out, err := exec.CommandContext(w.ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
 		return fmt.Errorf("zkcli %s: %w: %s", args, err, out[max(len(out)-500, 0):])
@@ -27,22 +27,22 @@ func (w *ward) zkcli(args ...string) error {
 	return nil
 }
 
-func deleteRunning(s *set) {
+func deleteRunning(s *stagedCluster) {
 	s.must(s.zkcli("delete", "/hbase/running"))
-	advice := s.diagnosed("T7")
+	advice := s.awaitFinding("T7")
 	if verdicts, _ := s.verdicts(); verdicts[0].State != string(monitor.Critical) {
 		s.t.Errorf("got %q, want a critical verdict", verdicts[0])
 	}
-	s.must(errors.Join(s.keeper.Wait(spare), s.victim.Wait(spare)))
+	s.must(errors.Join(s.survivor.Wait(spare), s.victim.Wait(spare)))
 	if strings.Contains(advice, "stop any master that still runs") {
 		s.terminate(s.master)
 	}
-	s.revive()
+	s.restartDeadServers()
 	s.awaitHealthy()
 }
 
 // deleteCluster deletes /hbase while a peer has a backlog, of which the only copy is in oldWALs.
-func deleteCluster(s *set) {
+func deleteCluster(s *stagedCluster) {
 	s.must(s.cluster.AddClass(s.ctx, "testdata/Sink.java"))
 	s.must(s.client.Create(s.ctx, "copied", family))
 	s.must(s.client.Do(s.ctx, nil, "replicate", "copied", family))
@@ -52,17 +52,17 @@ func deleteCluster(s *set) {
 	s.must(s.await(spare, "the deletion", func(context.Context) (bool, error) {
 		return true, s.zkcli("deleteall", "/hbase") // fails if HBase creates a znode meanwhile
 	}))
-	s.diagnosed("T6")
-	screen := s.screen()
+	s.awaitFinding("T6")
+	screen := s.doctorOutput()
 	s.log("%s", screen)
-	s.kill(s.master, s.keeper, s.victim)
+	s.kill(s.master, s.survivor, s.victim)
 	s.restoreAsPrinted(screen)
 
 	var err error
 	s.master, err = s.cluster.StartAt(peer.Master, s.master.Port,
 		"hbase.master.cleaner.interval=1000", "hbase.master.logcleaner.ttl=1")
 	s.must(err)
-	s.revive()
+	s.restartDeadServers()
 	time.Sleep(5 * time.Second) // for the cleaner
 	s.java("Sink", "enable")
 	s.must(s.await(2*spare, "the peer to catch up", func(context.Context) (bool, error) {
@@ -78,7 +78,7 @@ func deleteCluster(s *set) {
 var snapshotCommand = regexp.MustCompile("`hquorum (snapshot [^`]+)`")
 
 // restoreAsPrinted pastes the first member's commands into a shell, and restarts the quorum around the restore.
-func (w *ward) restoreAsPrinted(screen string) {
+func (w *watchedCluster) restoreAsPrinted(screen string) {
 	dir := w.t.TempDir()
 	for _, command := range snapshotCommand.FindAllStringSubmatch(screen, -1) {
 		if strings.HasPrefix(command[1], "snapshot restore") {
@@ -100,7 +100,7 @@ func (w *ward) restoreAsPrinted(screen string) {
 	}
 }
 
-func (w *ward) stopQuorum(moveAside bool) {
+func (w *watchedCluster) stopQuorum(moveAside bool) {
 	for _, m := range w.members {
 		w.must(m.Terminate(spare))
 		if moveAside {
@@ -109,8 +109,8 @@ func (w *ward) stopQuorum(moveAside bool) {
 	}
 }
 
-// writeForeignZnodes raises each rule that advises deleting a znode, and then R13 for a server that is gone for good.
-func writeForeignZnodes(s *set) {
+// writeForeignZnodes triggers each rule that advises deleting a znode, and then R13 for a server that is gone for good.
+func writeForeignZnodes(s *stagedCluster) {
 	tool := peer.Client(s.t, s.quorum.Addr(), time.Minute)
 	create := func(path string, data []byte) {
 		_, err := tool.Create(path, data, 0, zk.WorldACL(zk.PermAll))
@@ -129,20 +129,21 @@ func writeForeignZnodes(s *set) {
 	s.deleteAsPrinted("M3")
 	create("/hbase/master", []byte("down for maintenance"))
 	s.deleteAsPrinted("M4")
-	s.revive()
+	s.restartDeadServers()
 	s.deleteAsPrinted("D1", "SERVER", gone.String())
 	s.kill(s.victim)
-	s.diagnosed("R13", "`clear_deadservers`")
+	s.awaitFinding("R13", "`clear_deadservers`")
 	s.must(s.await(spare, "the master to forget the server", func(context.Context) (bool, error) {
 		time.Sleep(3 * time.Second)
 		s.stage("clear-dead") // the master declines until it has recovered the server
-		return !strings.Contains(s.screen(), " R13 "), nil
+		return !strings.Contains(s.doctorOutput(), " R13 "), nil
 	}))
-	s.expectNone()
+	s.expectNoFindings()
 }
 
-// deleteAsPrinted waits for a rule's finding, and runs its `hbase zkcli`. fill has placeholders and their values.
-func (w *ward) deleteAsPrinted(rule string, fill ...string) {
+// deleteAsPrinted waits for a rule's finding, and runs the `hbase zkcli` command in its advice. fill holds pairs of a
+// placeholder and its value.
+func (w *watchedCluster) deleteAsPrinted(rule string, fill ...string) {
 	advice := regexp.MustCompile("  " + rule + "  (?:.+\n)+?.*`hbase zkcli ([^`]+)`")
 	var found []string
 	w.must(w.await(2*spare, rule, func(context.Context) (bool, error) {

@@ -16,24 +16,24 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// trial is three members, and an HBase of one master and one region server that has not been started yet.
-type trial struct {
-	*ward
+// deployment is three members, and an HBase of one master and one region server that has not been started yet.
+type deployment struct {
+	*watchedCluster
 	hquorum peer.HquorumOptions
 	hbase   peer.HBaseOptions
 	nodes   []node
 
 	// master and server are the latest processes. They keep their ports.
 	master, server *peer.HBaseServer
-	written        bool // the table has rows
+	hasRows        bool // writeRows has been called
 }
 
-// newTrial starts the members. prepare may be nil.
-func newTrial(t *testing.T, prepare func(*trial)) *trial {
-	d := &trial{
-		ward:    &ward{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}},
-		hquorum: peer.HquorumOptions{Admin: true},
-		hbase:   peer.HBaseOptions{Version: peer.HBase26, SessionTimeout: usualTimeout, Unstarted: true},
+// newDeployment starts the members. prepare may be nil.
+func newDeployment(t *testing.T, prepare func(*deployment)) *deployment {
+	d := &deployment{
+		watchedCluster: &watchedCluster{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}},
+		hquorum:        peer.HquorumOptions{Admin: true},
+		hbase:          peer.HBaseOptions{Version: peer.HBase26, SessionTimeout: usualTimeout, Unstarted: true},
 	}
 	if prepare != nil {
 		prepare(d)
@@ -51,10 +51,10 @@ func newTrial(t *testing.T, prepare func(*trial)) *trial {
 	return d
 }
 
-func (d *trial) root() string { return filepath.Join(d.cluster.Dir, "root") }
+func (d *deployment) root() string { return filepath.Join(d.cluster.Dir, "root") }
 
 // start starts the master or the region server, with properties in the form name=value.
-func (d *trial) start(role peer.Role, properties ...string) {
+func (d *deployment) start(role peer.Role, properties ...string) {
 	latest := &d.master
 	if role == peer.RegionServer {
 		latest = &d.server
@@ -69,7 +69,7 @@ func (d *trial) start(role peer.Role, properties ...string) {
 }
 
 // startBoth starts the master, and the region server unless it runs.
-func (d *trial) startBoth(properties ...string) {
+func (d *deployment) startBoth(properties ...string) {
 	d.start(peer.Master, properties...)
 	if d.server == nil || !d.server.Alive() {
 		d.start(peer.RegionServer, properties...)
@@ -77,20 +77,20 @@ func (d *trial) startBoth(properties ...string) {
 }
 
 // abortOn starts a master with these properties, and waits until it has exited. start starts HBase without them.
-func (d *trial) abortOn(properties ...string) (start func()) {
+func (d *deployment) abortOn(properties ...string) (start func()) {
 	d.start(peer.Master, properties...)
 	poll.Until(d.t, 2*spare, "the master to abort", func() bool { return !d.master.Alive() })
 	return func() { d.startBoth() }
 }
 
-func (d *trial) killAll() {
+func (d *deployment) killAll() {
 	d.must(d.master.Kill())
 	d.must(d.server.Kill())
 }
 
-func (d *trial) shutDown() { d.must(d.cluster.Shutdown(d.ctx, 2*spare)) }
+func (d *deployment) shutDown() { d.must(d.cluster.Shutdown(d.ctx, 2*spare)) }
 
-func (d *trial) restartMembers(flags ...string) {
+func (d *deployment) restartMembers(flags ...string) {
 	for _, m := range d.members {
 		d.must(m.Terminate(spare))
 		m.Replace(m.Binary(), flags...)
@@ -99,7 +99,7 @@ func (d *trial) restartMembers(flags ...string) {
 }
 
 // awaitLog waits until the latest master or region server has logged some words.
-func (d *trial) awaitLog(words string) {
+func (d *deployment) awaitLog(words string) {
 	d.t.Helper()
 	d.must(d.await(2*spare, fmt.Sprintf("%q in a log", words), func(context.Context) (bool, error) {
 		time.Sleep(time.Second)
@@ -107,8 +107,8 @@ func (d *trial) awaitLog(words string) {
 	}))
 }
 
-// writeRows starts a sound HBase, and fills a table.
-func (d *trial) writeRows() {
+// writeRows starts a correctly configured HBase, and fills a table.
+func (d *deployment) writeRows() {
 	d.startBoth()
 	d.awaitLog("completed initialization")
 	var err error
@@ -116,49 +116,50 @@ func (d *trial) writeRows() {
 	d.must(err)
 	d.run(createTable)
 	d.run(putGetScan)
-	d.written = true
+	d.hasRows = true
 }
 
-// screenAt runs a command on the machine of the members, which knows the servers' names.
-func (d *trial) screenAt(view []string, args ...string) string {
+// outputAt runs a command on the members' machine, which can resolve the servers' names, and returns its output.
+func (d *deployment) outputAt(view []string, args ...string) string {
 	words := slices.Concat(d.hquorum.Enter, []string{d.members[0].Binary()}, args, view)
 	return ask(d.ctx, words[0], words[1:]...)
 }
 
-// findings returns what the doctor has now. It is empty if the doctor knows no HBase.
-func (d *trial) findings(view []string) (found doctor.Anomalies) {
-	_ = json.Unmarshal([]byte(d.screenAt(view, "doctor", "-o", "json")), &found) // an error has no findings
+// doctorReport returns the doctor's current findings. It is empty if the doctor knows no HBase.
+func (d *deployment) doctorReport(view []string) (found doctor.Anomalies) {
+	_ = json.Unmarshal([]byte(d.outputAt(view, "doctor", "-o", "json")), &found) // an error has no findings
 	return found
 }
 
-// expectFirst waits until the first problem of each member is of a rule and has all parts. status must show it too.
-func (d *trial) expectFirst(limit time.Duration, rule string, parts ...string) {
+// expectFirst waits until each member's first finding belongs to rule and contains all parts. `hquorum status` must
+// then show a warning or a critical verdict.
+func (d *deployment) expectFirst(limit time.Duration, rule string, parts ...string) {
 	d.t.Helper()
 	began := time.Now()
 	d.must(d.await(limit, "the diagnosis", func(context.Context) (bool, error) {
 		for _, view := range d.views()[:len(d.members)] {
-			found := d.findings(view).Rows
+			found := d.doctorReport(view).Rows
 			if len(found) == 0 || found[0].Rule != rule || found[0].Severity == doctor.Info ||
 				!hasAll(found[0].Message+" "+found[0].Advice, parts...) {
 				time.Sleep(2 * time.Second)
-				return false, fmt.Errorf("got\n%s\nwant %s first, with %q", d.screenAt(view, "doctor"), rule, parts)
+				return false, fmt.Errorf("got\n%s\nwant %s first, with %q", d.outputAt(view, "doctor"), rule, parts)
 			}
 		}
 		return true, nil
 	}))
-	status := d.screenAt(d.views()[1], "status")
-	d.log("after %.0f s:\n%s\n%s", time.Since(began).Seconds(), status, d.screenAt(d.views()[1], "doctor"))
+	status := d.outputAt(d.views()[1], "status")
+	d.log("after %.0f s:\n%s\n%s", time.Since(began).Seconds(), status, d.outputAt(d.views()[1], "doctor"))
 	if !strings.HasPrefix(status, "CRITICAL") && !strings.HasPrefix(status, "WARNING") {
 		d.t.Errorf("got the status above; want a problem")
 	}
 }
 
-// expectNoBlindRepair checks the doctor with --zk, which knows nothing of the past. No mistake needs HBCK2, so it may
-// name that only after a check that rules the mistake out.
-func (d *trial) expectNoBlindRepair() {
+// expectNoBlindRepair checks the doctor with --zk, which has no history. No mistake needs HBCK2, so the advice may
+// mention it only after a check that rules the mistake out.
+func (d *deployment) expectNoBlindRepair() {
 	view := d.views()[len(d.members)]
-	d.log("with --zk:\n%s", d.screenAt(view, "doctor"))
-	found := d.findings(view)
+	d.log("with --zk:\n%s", d.outputAt(view, "doctor"))
+	found := d.doctorReport(view)
 	for _, a := range slices.Concat(found.Rows, found.Pending) {
 		before, _, repairs := strings.Cut(a.Advice, "hbck")
 		if repairs && !hasAll(before, "hbase.rootdir", "repair nothing", "Only if") {
@@ -167,27 +168,27 @@ func (d *trial) expectNoBlindRepair() {
 	}
 }
 
-// expectHealthy waits until each member says HEALTHY, and counts the rows.
-func (d *trial) expectHealthy() {
+// expectHealthy waits until each member reports HEALTHY, and counts the rows.
+func (d *deployment) expectHealthy() {
 	d.t.Helper()
 	for _, view := range d.views()[:len(d.members)] {
 		d.must(d.await(2*spare, "HEALTHY", func(context.Context) (bool, error) {
-			if status := d.screenAt(view, "status"); !strings.HasPrefix(status, "HEALTHY") {
+			if status := d.outputAt(view, "status"); !strings.HasPrefix(status, "HEALTHY") {
 				time.Sleep(2 * time.Second)
 				return false, fmt.Errorf("got\n%s", status)
 			}
 			return true, nil
 		}))
 	}
-	d.log("%s", d.screenAt(d.views()[0], "incident"))
-	if d.written {
+	d.log("%s", d.outputAt(d.views()[0], "incident"))
+	if d.hasRows {
 		d.must(d.readable())
 		d.log("all %d rows are there", rows)
 	}
 }
 
-// hearNoAlarm fails the test if a member has a warning or a critical verdict from now on.
-func (d *trial) hearNoAlarm() {
+// expectNoAlarm fails the test if a member has a warning or a critical verdict from now on.
+func (d *deployment) expectNoAlarm() {
 	var listening sync.WaitGroup
 	d.t.Cleanup(listening.Wait)
 	listening.Go(func() {

@@ -29,18 +29,18 @@ var healthyFor = flag.Duration("healthy-for", time.Hour, "how long TestDoctorSta
 // unknownHost resolves for HBase only. It is too long for DNS, so Go's resolver does not ask the network for it.
 var unknownHost = strings.Repeat("x", 64)
 
-// ward is an HBase on HDFS, and three hquorum servers that watch it.
-type ward struct {
+// watchedCluster is an HBase on HDFS, and three hquorum servers that watch it.
+type watchedCluster struct {
 	*scenario
 	hdfs    *peer.HDFS
 	hdfsDir string
 	members []*peer.Hquorum
 }
 
-// startWard starts three members or, with the endpoints of an etcd, three servers on that.
-func startWard(t *testing.T, options peer.HBaseOptions, etcd ...string) *ward {
+// startWatchedCluster starts three members or, with the endpoints of an etcd, three servers on that.
+func startWatchedCluster(t *testing.T, options peer.HBaseOptions, etcd ...string) *watchedCluster {
 	t.Helper()
-	w := &ward{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
+	w := &watchedCluster{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
 	machine, err := os.Hostname()
 	w.must(err)
 	hosts := filepath.Join(t.TempDir(), "hosts")
@@ -70,7 +70,7 @@ func startWard(t *testing.T, options peer.HBaseOptions, etcd ...string) *ward {
 	options.Version, options.Properties = cmp.Or(options.Version, peer.HBase26), w.hdfs.HBaseProperties("hbase")
 	options.Properties["hbase.regionserver.handler.count"] = "30" // HBase's defaults, which matter to the doctor
 	options.Properties["hbase.regionserver.msginterval"] = "3000"
-	options.Properties["hbase.procedure.retry.max.sleep.time.ms"] = "10000" // so that a cure works soon
+	options.Properties["hbase.procedure.retry.max.sleep.time.ms"] = "10000" // so that a repair works soon
 	options.Properties["hbase.regionserver.info.port"] = "0"                // any free one
 	options.Properties["hbase.regionserver.info.bindAddress"] = "127.0.0.1"
 	maps.Copy(options.Properties, own)
@@ -83,7 +83,7 @@ func startWard(t *testing.T, options peer.HBaseOptions, etcd ...string) *ward {
 	return w
 }
 
-func (w *ward) must(err error) {
+func (w *watchedCluster) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
@@ -99,20 +99,21 @@ func ask(ctx context.Context, binary string, args ...string) string {
 	return string(out)
 }
 
-// views returns the flags for each way to ask: through each member, and with the command calling HBase itself.
-func (w *ward) views() (all [][]string) {
+// views returns the flags for each way to query the cluster: one entry for each member's admin port, and finally --zk,
+// with which the command calls HBase itself.
+func (w *watchedCluster) views() (all [][]string) {
 	for _, m := range w.members {
 		all = append(all, []string{"--admin", "http://" + m.AdminAddr()})
 	}
 	return append(all, []string{"--zk", w.quorum.Addr()})
 }
 
-func (w *ward) ask(view []string, args ...string) string {
+func (w *watchedCluster) ask(view []string, args ...string) string {
 	return ask(w.ctx, w.members[0].Binary(), append(args, view...)...)
 }
 
-// problems returns the current and the resolved problems, counting only lasting warnings and critical ones.
-func (w *ward) problems(view []string) (now, resolved []string) {
+// findings returns the current and the resolved findings. It omits informational and early ones.
+func (w *watchedCluster) findings(view []string) (now, resolved []string) {
 	w.t.Helper()
 	var found doctor.Anomalies
 	if out := w.ask(view, "doctor", "-o", "json"); json.Unmarshal([]byte(out), &found) != nil {
@@ -134,9 +135,9 @@ func (w *ward) problems(view []string) (now, resolved []string) {
 	return now, resolved
 }
 
-// expect waits until every view shows a problem that contains all parts. The members must show it
-// within limit of since.
-func (w *ward) expect(since time.Time, limit time.Duration, parts ...string) {
+// expectFinding waits until every view shows a finding that contains all parts. The members must show it no later than
+// limit after since.
+func (w *watchedCluster) expectFinding(since time.Time, limit time.Duration, parts ...string) {
 	w.t.Helper()
 	for i, view := range w.views() {
 		if i == len(w.members) {
@@ -144,8 +145,8 @@ func (w *ward) expect(since time.Time, limit time.Duration, parts ...string) {
 			since = time.Now()
 		}
 		for {
-			now, _ := w.problems(view)
-			if slices.ContainsFunc(now, func(problem string) bool { return hasAll(problem, parts...) }) {
+			now, _ := w.findings(view)
+			if slices.ContainsFunc(now, func(finding string) bool { return hasAll(finding, parts...) }) {
 				break
 			}
 			if time.Since(since) > limit {
@@ -161,13 +162,13 @@ func hasAll(text string, parts ...string) bool {
 	return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
 }
 
-// expectNone waits until no view has a problem.
-func (w *ward) expectNone() {
+// expectNoFindings waits until no view has a finding.
+func (w *watchedCluster) expectNoFindings() {
 	w.t.Helper()
 	for _, view := range w.views() {
 		w.must(w.await(2*spare, "no problems", func(context.Context) (bool, error) {
-			now, _ := w.problems(view)
-			flapping := func(problem string) bool { return strings.HasPrefix(problem, "M6") } // the test kills masters
+			now, _ := w.findings(view)
+			flapping := func(finding string) bool { return strings.HasPrefix(finding, "M6") } // the test kills masters
 			if now = slices.DeleteFunc(now, flapping); len(now) > 0 {
 				time.Sleep(time.Second)
 				return false, fmt.Errorf("doctor %s: got %q, want nothing", view, now)
@@ -177,8 +178,8 @@ func (w *ward) expectNone() {
 	}
 }
 
-// shows fails unless a command prints all these parts in every view.
-func (w *ward) shows(command []string, parts ...string) {
+// expectOutput fails unless a command prints all these parts in every view.
+func (w *watchedCluster) expectOutput(command []string, parts ...string) {
 	w.t.Helper()
 	for _, view := range w.views() {
 		if got := w.ask(view, command...); !hasAll(got, parts...) {
@@ -187,8 +188,8 @@ func (w *ward) shows(command []string, parts ...string) {
 	}
 }
 
-// activated starts a master, waits until it is active, and returns that time.
-func (w *ward) activated() time.Time {
+// startActiveMaster starts a master, waits until it is active, and returns that time.
+func (w *watchedCluster) startActiveMaster() time.Time {
 	w.t.Helper()
 	master, err := w.cluster.Start(peer.Master)
 	w.must(err)
@@ -199,7 +200,7 @@ func (w *ward) activated() time.Time {
 }
 
 // region returns the first region of a table, and its server.
-func (w *ward) region(table string) (peer.Region, *peer.HBaseServer) {
+func (w *watchedCluster) region(table string) (peer.Region, *peer.HBaseServer) {
 	w.t.Helper()
 	regions, err := w.client.Regions(w.ctx, table)
 	w.must(err)
@@ -217,23 +218,23 @@ func TestDoctorNamesOutages(t *testing.T) {
 	peer.ShareCores(t)
 	options := peer.HBaseOptions{Masters: 1, RegionServers: 2, SessionTimeout: 10 * time.Minute}
 	peer.RunSideBySide(t, "master", func(t *testing.T) {
-		w := startWard(t, options)
+		w := startWatchedCluster(t, options)
 		w.stage("create")
-		w.losesNamespace()
-		w.waitsForHDFS()
+		w.loseNamespace()
+		w.startMasterInSafeMode()
 		w.countRows(table + " unflushed")
 	})
 	peer.RunSideBySide(t, "region-servers", func(t *testing.T) {
-		w := startWard(t, options)
+		w := startWatchedCluster(t, options)
 		w.stage("create")
 		w.writeRows()
-		w.hangs()
+		w.hangRegionServer()
 		w.countRows()
-		w.hides()
+		w.startUnreachableServers()
 	})
 }
 
-func (w *ward) killMaster() {
+func (w *watchedCluster) killMaster() {
 	w.t.Helper()
 	for _, s := range w.cluster.Alive() {
 		if s.Role == peer.Master {
@@ -243,7 +244,7 @@ func (w *ward) killMaster() {
 }
 
 // restartAllBut restarts the other one of two region servers, and returns its new name.
-func (w *ward) restartAllBut(kept *peer.HBaseServer, keptName string) (name string) {
+func (w *watchedCluster) restartAllBut(kept *peer.HBaseServer, keptName string) (name string) {
 	for _, s := range w.cluster.Alive() {
 		if s.Role == peer.RegionServer && s != kept {
 			w.terminate(s)
@@ -259,9 +260,9 @@ func (w *ward) restartAllBut(kept *peer.HBaseServer, keptName string) (name stri
 	return name
 }
 
-// losesNamespace leaves hbase:namespace on a dead server, whose WALs are deleted with the master's data. That
+// loseNamespace leaves hbase:namespace on a dead server, whose WALs are deleted with the master's data. That
 // destroys the unflushed rows of the table.
-func (w *ward) losesNamespace() {
+func (w *watchedCluster) loseNamespace() {
 	meta, other := w.region("hbase:meta")
 	otherName := meta.Server
 	keeperName := w.restartAllBut(other, otherName) // so that it knows none of the first procedure IDs
@@ -275,47 +276,47 @@ func (w *ward) losesNamespace() {
 		w.must(w.client.Move(w.ctx, r.Encoded, otherName))
 	}
 	w.writeUnflushedRows()
-	w.expectNone()
+	w.expectNoFindings()
 
 	w.killMaster()
 	w.must(other.Kill())
 	w.must(w.hdfs.Run(w.ctx, peer.FsShell, "-rm", "-r", "/hbase/WALs/"+otherName, "/hbase/MasterData"))
-	w.expect(w.activated(), time.Minute, "A1", "still initializing", "hbase:namespace", otherName,
+	w.expectFinding(w.startActiveMaster(), time.Minute, "A1", "still initializing", "hbase:namespace", otherName,
 		"-s scheduleRecoveries "+otherName)
-	w.shows([]string{"status"}, "A1", "not ready")
-	w.shows([]string{"masters"}, "not ready")
-	w.alsoShows("A1", "master-not-ready", "still initializing")
+	w.expectOutput([]string{"status"}, "A1", "not ready")
+	w.expectOutput([]string{"masters"}, "not ready")
+	w.expectFindingElsewhere("A1", "master-not-ready", "still initializing")
 	w.followAdvice("-s scheduleRecoveries")
 	w.must(w.client.AwaitInitialised(w.ctx))
-	w.diagnosed("R13", "start them again")
+	w.awaitFinding("R13", "start them again")
 	_, err = w.cluster.StartAt(other.Role, other.Port)
 	w.must(err)
-	w.expectNone()
+	w.expectNoFindings()
 }
 
-// waitsForHDFS starts a master while HDFS is in safe mode.
-func (w *ward) waitsForHDFS() {
+// startMasterInSafeMode starts a master while HDFS is in safe mode.
+func (w *watchedCluster) startMasterInSafeMode() {
 	w.killMaster()
 	w.must(w.hdfs.Run(w.ctx, peer.DFSAdmin, "-safemode", "enter"))
-	w.expect(w.activated(), time.Minute, "A1", "not running yet", "safe mode")
+	w.expectFinding(w.startActiveMaster(), time.Minute, "A1", "not running yet", "safe mode")
 	w.must(w.hdfs.Run(w.ctx, peer.DFSAdmin, "-safemode", "leave"))
 	w.must(w.client.AwaitInitialised(w.ctx))
-	w.expectNone()
+	w.expectNoFindings()
 }
 
-// alsoShows checks the other places where a problem appears.
-func (w *ward) alsoShows(rule, name, words string) {
+// expectFindingElsewhere checks that a finding also appears in the incident report, the dashboard and the metrics.
+func (w *watchedCluster) expectFindingElsewhere(rule, name, words string) {
 	w.t.Helper()
 	if got := w.ask(w.views()[2], "incident"); !strings.Contains(strings.Join(strings.Fields(got), " "), words) {
 		w.t.Errorf("incident: got\n%s\nwant %q", got, words)
 	}
 	series := fmt.Sprintf(`hquorum_doctor_problem_subjects{cluster="/hbase",name=%q,rule=%q,severity="critical"} 1`,
 		name, rule)
-	w.serves(map[string]string{"/": words, "/metrics": series})
+	w.expectPages(map[string]string{"/": words, "/metrics": series})
 }
 
-// serves fails unless a member's pages, by path, contain these texts.
-func (w *ward) serves(pages map[string]string) {
+// expectPages fails unless a member's pages, by path, contain these texts.
+func (w *watchedCluster) expectPages(pages map[string]string) {
 	w.t.Helper()
 	for path, want := range pages {
 		answer, err := http.Get("http://" + w.members[2].AdminAddr() + path)
@@ -328,8 +329,8 @@ func (w *ward) serves(pages map[string]string) {
 	}
 }
 
-// hangs stops a region server that keeps its session, and tries to move its region away.
-func (w *ward) hangs() {
+// hangRegionServer pauses a region server that keeps its session, and tries to move its region away.
+func (w *watchedCluster) hangRegionServer() {
 	rows, _ := w.region(table)
 	meta, _ := w.region("hbase:meta")
 	server, err := w.cluster.Start(peer.RegionServer)
@@ -340,19 +341,19 @@ func (w *ward) hangs() {
 	w.must(err)
 	w.must(server.Signal(syscall.SIGSTOP))
 	address := fmt.Sprint("localhost:", server.Port)
-	w.expect(time.Now(), time.Minute, "C1", address+" holds its session")
-	w.shows([]string{"locate", table, "0"}, "not answering")
+	w.expectFinding(time.Now(), time.Minute, "C1", address+" holds its session")
+	w.expectOutput([]string{"locate", table, "0"}, "not answering")
 	moving, cancel := context.WithTimeout(w.ctx, time.Second)
 	defer cancel()
 	_ = w.client.Move(moving, rows.Encoded, meta.Server) // it cannot finish
-	w.expect(time.Now(), 100*time.Second, "A2", rows.Encoded+" of t (CLOSING)")
+	w.expectFinding(time.Now(), 100*time.Second, "A2", rows.Encoded+" of t (CLOSING)")
 	w.log("%s", w.ask(w.views()[2], "masters"))
 	w.must(server.Signal(syscall.SIGCONT))
-	w.expectNone()
+	w.expectNoFindings()
 }
 
-// hides starts two region servers that clients cannot connect to.
-func (w *ward) hides() {
+// startUnreachableServers starts two region servers that clients cannot connect to.
+func (w *watchedCluster) startUnreachableServers() {
 	start := func(property string) (port int, registered time.Time) {
 		port, err := peer.FreePort()
 		w.must(err)
@@ -364,14 +365,14 @@ func (w *ward) hides() {
 		return port, time.Now()
 	}
 	port, registered := start("hbase.regionserver.ipc.address=127.0.0.2")
-	w.expect(registered, time.Minute, "C2", fmt.Sprintf("127.0.0.1:%d refuses it", port))
+	w.expectFinding(registered, time.Minute, "C2", fmt.Sprintf("127.0.0.1:%d refuses it", port))
 	_, registered = start("hbase.unsafe.regionserver.hostname=" + unknownHost)
-	w.expect(registered, time.Minute, "C3", unknownHost, "there is no such host")
-	w.expect(registered, time.Minute, "C4", "has registered as localhost")
+	w.expectFinding(registered, time.Minute, "C3", unknownHost, "there is no such host")
+	w.expectFinding(registered, time.Minute, "C4", "has registered as localhost")
 }
 
 // terminate stops a server as its init script does.
-func (w *ward) terminate(server *peer.HBaseServer) {
+func (w *watchedCluster) terminate(server *peer.HBaseServer) {
 	const sigterm = 128 + 15 // a JVM exits with this after its shutdown hooks have run
 	var exit *exec.ExitError
 	if err := server.Terminate(spare); !errors.As(err, &exit) || exit.ExitCode() != sigterm {
@@ -380,14 +381,14 @@ func (w *ward) terminate(server *peer.HBaseServer) {
 }
 
 // TestDoctorStaysQuiet restarts servers, and splits, merges and balances regions under load. No member may report a
-// problem.
+// finding.
 func TestDoctorStaysQuiet(t *testing.T) {
 	suite.In(t, suite.Soak)
-	w := startWard(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout})
+	w := startWatchedCluster(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout})
 	w.stage("create")
-	w.startClients(judged, mixedLoad)
+	w.startClients(judgeTable, mixedLoad)
 	w.startClients(table, "250 get batch")
-	h := w.hear()
+	h := w.startAudit()
 	for round, began := 0, time.Now(); time.Since(began) < *healthyFor; round++ {
 		status, err := w.client.Status(w.ctx)
 		w.must(err)
@@ -409,12 +410,12 @@ func TestDoctorStaysQuiet(t *testing.T) {
 		}
 		time.Sleep(time.Duration(30+round*11%30) * time.Second) // so that calls meet every phase
 		for _, view := range w.views() {
-			if now, resolved := w.problems(view); len(now)+len(resolved) > 0 {
+			if now, resolved := w.findings(view); len(now)+len(resolved) > 0 {
 				t.Errorf("doctor %s: got %q and the resolved %q, want nothing", view, now, resolved)
 			}
 		}
 	}
-	if got := h.now().critical; got != "" {
+	if got := h.now().criticalHeadline; got != "" {
 		t.Errorf("got the critical verdict %q, want none", got)
 	}
 	w.awaitHealthy()

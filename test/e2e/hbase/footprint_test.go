@@ -21,7 +21,7 @@ import (
 // footprintTime is how long each phase of TestDefaultChecksDoNoHarm lasts.
 const footprintTime = time.Minute
 
-// footprint is what the servers of an HBase have recorded.
+// footprint holds the metrics and the logs of an HBase's servers.
 type footprint struct {
 	// metrics are by server, bean and name.
 	metrics map[string]float64
@@ -35,17 +35,17 @@ func TestDefaultChecksDoNoHarm(t *testing.T) {
 	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase26} {
 		peer.RunSideBySide(t, string(version), func(t *testing.T) {
-			w := startWard(t, peer.HBaseOptions{
+			w := startWatchedCluster(t, peer.HBaseOptions{
 				Version: version, Masters: 1, RegionServers: 1, SessionTimeout: usualTimeout,
 			})
 			w.restartMasterWithWebUI()
 			w.stage("create")
 			w.startClients(table, "250 batch")
 			defer w.stopClients()
-			w.byDefault(true)
+			w.restartWithoutCounters(true)
 			w.awaitHealthy()
 			with := w.measure()
-			w.byDefault(false)
+			w.restartWithoutCounters(false)
 			time.Sleep(15 * time.Second) // until the servers have reconnected, and have updated their metrics
 			w.compare(with, w.measure())
 		})
@@ -54,12 +54,12 @@ func TestDefaultChecksDoNoHarm(t *testing.T) {
 
 // measure returns by how much the counters and the logs grow in one phase. A slow get at its beginning must still show
 // in the histograms at its end.
-func (w *ward) measure() footprint {
+func (w *watchedCluster) measure() footprint {
 	_, server := w.region("hbase:meta")
-	_, _ = w.client.Get(w.ctx, judged, "0", "f:f") // only so that the client knows the region
+	_, _ = w.client.Get(w.ctx, judgeTable, "0", "f:f") // only so that the client knows the region
 	before := w.footprint()
-	time.AfterFunc(3*time.Second, (&set{ward: w}).tell(server, "hold-gets"))
-	_, _ = w.client.Get(w.ctx, judged, "0", "f:f") // the row does not exist
+	time.AfterFunc(3*time.Second, (&stagedCluster{watchedCluster: w}).injectFault(server, "hold-gets"))
+	_, _ = w.client.Get(w.ctx, judgeTable, "0", "f:f") // the row does not exist
 	time.Sleep(footprintTime)
 	grown := w.footprint()
 	if got := grown.metrics["RegionServer,sub=IPC TotalCallTime_max"]; got < 2000 {
@@ -74,12 +74,12 @@ func (w *ward) measure() footprint {
 	return grown
 }
 
-func (w *ward) footprint() footprint {
+func (w *watchedCluster) footprint() footprint {
 	f := footprint{metrics: map[string]float64{}}
-	said := w.ask(w.views()[0], "masters", "-o", "json") + w.ask(w.views()[0], "rs", "-o", "json")
-	ports := regexp.MustCompile(`"infoPort": ?([1-9]\d*)`).FindAllStringSubmatch(said, -1)
+	output := w.ask(w.views()[0], "masters", "-o", "json") + w.ask(w.views()[0], "rs", "-o", "json")
+	ports := regexp.MustCompile(`"infoPort": ?([1-9]\d*)`).FindAllStringSubmatch(output, -1)
 	if len(ports) != 2 {
-		w.t.Fatalf("got %s; want the web ports of the master and the region server", said)
+		w.t.Fatalf("got %s; want the web ports of the master and the region server", output)
 	}
 	for n, role := range []string{"Master", "RegionServer"} {
 		const prefix = "Hadoop:service=HBase,name="
@@ -101,7 +101,7 @@ func (w *ward) footprint() footprint {
 	return f
 }
 
-func (w *ward) compare(with, without footprint) {
+func (w *watchedCluster) compare(with, without footprint) {
 	statistic := regexp.MustCompile(`_(min|max|mean|median|percentile|rate)$|RangeCount`)
 	for _, name := range slices.Sorted(maps.Keys(with.metrics)) {
 		got, want := with.metrics[name], without.metrics[name]
@@ -112,10 +112,10 @@ func (w *ward) compare(with, without footprint) {
 			w.log("%s: %+.0f with the checks, %+.0f without", name, got, want)
 		}
 	}
-	complaint := regexp.MustCompile(`(?m)^.*(WARN|ERROR).*(Rpc|RPC|ipc).*$`)
+	stderr := regexp.MustCompile(`(?m)^.*(WARN|ERROR).*(Rpc|RPC|ipc).*$`)
 	for n, log := range with.logs {
 		w.log("logged with the checks:\n%s\nand without:\n%s", log, without.logs[n])
-		if got := complaint.FindString(log); got != "" {
+		if got := stderr.FindString(log); got != "" {
 			w.t.Errorf("got %q in a log; want no complaint about a call", got)
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-func TestHBase(t *testing.T) {
+// TestHBaseRunsUnmodified takes several versions of HBase through their lifecycle, on each kind of quorum.
+func TestHBaseRunsUnmodified(t *testing.T) {
 	suite.In(t, suite.HBase, suite.Quick, suite.Sample)
 	for _, row := range []struct {
 		version                peer.HBaseVersion
@@ -20,12 +21,12 @@ func TestHBase(t *testing.T) {
 		steps                  []step
 		suite                  suite.Name
 	}{
-		{peer.HBase26, peer.KindCluster, 2, 2, wholeLife, suite.Quick},
+		{peer.HBase26, peer.KindCluster, 2, 2, fullLifecycle, suite.Quick},
 		{peer.HBase22, peer.KindHquorum, 1, 1, crashOfQuorum, suite.Sample},
 		{peer.HBase26, peer.KindEtcd, 1, 1, crashOfQuorum, suite.Sample},
-		{peer.HBase26, peer.KindHquorum, 2, 2, wholeLife, suite.HBase},
-		{peer.HBase22, peer.KindHquorum, 2, 2, wholeLife, suite.HBase},
-		{peer.HBase25, peer.KindCluster, 2, 2, wholeLife, suite.HBase},
+		{peer.HBase26, peer.KindHquorum, 2, 2, fullLifecycle, suite.HBase},
+		{peer.HBase22, peer.KindHquorum, 2, 2, fullLifecycle, suite.HBase},
+		{peer.HBase25, peer.KindCluster, 2, 2, fullLifecycle, suite.HBase},
 		{peer.HBase22, peer.KindEtcd, 1, 1, crashOfQuorum, suite.HBase},
 		{peer.HBase30, peer.KindCluster, 1, 1, version3, suite.HBase},
 	} {
@@ -44,21 +45,21 @@ func TestHBase(t *testing.T) {
 	}
 }
 
-// wholeLife is everything that HBase does with its quorum.
-var wholeLife = []step{
+// fullLifecycle covers everything that HBase does with its quorum.
+var fullLifecycle = []step{
 	createTable, putGetScan, callsWork, splitRegion, disableAndEnable, takeSnapshot, replicationPeer,
 	killRegionServer, killActiveMaster, killQuorumUnderLoad, dropTable,
 }
 
-// crashOfQuorum is the short life with the one crash that depends on how the quorum keeps its state.
+// crashOfQuorum is a short lifecycle with the only crash whose outcome depends on how the quorum stores its state.
 var crashOfQuorum = []step{createTable, putGetScan, splitRegion, killQuorumUnderLoad, dropTable}
 
-// version3 is what an application does, and what HBase 3 keeps outside the quorum.
+// version3 covers what an application does, and the state that HBase 3 keeps outside the quorum.
 var version3 = []step{createTable, putGetScan, callsWork, inventory, dropTable}
 
-// prints waits until a command that calls HBase's servers directly prints all parts. Runs of white
+// awaitOutput waits until a command that calls HBase's servers directly prints all parts. Runs of white
 // space count as one space.
-func (s *scenario) prints(command string, parts ...string) error {
+func (s *scenario) awaitOutput(command string, parts ...string) error {
 	h, is := s.quorum.(interface{ Binary() string })
 	if !is { // a ZooKeeper, which validates the test itself
 		return nil
@@ -79,9 +80,9 @@ var callsWork = step{"the doctor calls the servers", func(s *scenario) error {
 		return err
 	}
 	return errors.Join(
-		s.prints("switches", "balancer off"), s.prints("masters", "ago ready"),
-		s.prints("doctor", "L3 The balancer is off."), s.prints("status", "doctor 1 notice;"),
-		s.prints("tables", "hbase:meta ENABLED", "t ENABLED"), s.prints("namespaces", "default", "hbase"),
+		s.awaitOutput("switches", "balancer off"), s.awaitOutput("masters", "ago ready"),
+		s.awaitOutput("doctor", "L3 The balancer is off."), s.awaitOutput("status", "doctor 1 notice;"),
+		s.awaitOutput("tables", "hbase:meta ENABLED", "t ENABLED"), s.awaitOutput("namespaces", "default", "hbase"),
 	)
 }}
 
@@ -90,14 +91,15 @@ var inventory = step{"tables and replication come from the master", func(s *scen
 	if err := errors.Join(s.client.Create(s.ctx, "off", family), s.client.Disable(s.ctx, "off")); err != nil {
 		return err
 	}
-	if err := s.prints("status", "3 tables, 2 namespaces, 0 peers, 0 queues"); err != nil {
+	if err := s.awaitOutput("status", "3 tables, 2 namespaces, 0 peers, 0 queues"); err != nil {
 		return err
 	}
 	if err := s.client.Do(s.ctx, nil, "add-local-peer", "local"); err != nil {
 		return err
 	}
 	return errors.Join(
-		s.prints("tables", "off DISABLED"), s.prints("replication", "local ENABLED", "local local localhost", "behind"),
+		s.awaitOutput("tables", "off DISABLED"),
+		s.awaitOutput("replication", "local ENABLED", "local local localhost", "behind"),
 		s.client.RemovePeer(s.ctx, "local"),
 	)
 }}

@@ -16,7 +16,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestJobsLeaveHBaseAlone runs programs and commands that name no parent, before HBase starts and beside it.
+// TestJobsLeaveHBaseAlone runs Go programs and commands without an explicit parent znode, both before HBase starts and
+// while it runs.
 func TestJobsLeaveHBaseAlone(t *testing.T) {
 	suite.In(t, suite.HBase)
 	s := &scenario{t: t, ctx: t.Context(), begun: time.Now()}
@@ -35,14 +36,14 @@ func TestJobsLeaveHBaseAlone(t *testing.T) {
 	}
 }
 
-// jobs are Go programs and commands at another member than HBase's.
+// jobs are Go programs and commands that connect to a different member than HBase does.
 type jobs struct {
 	*scenario
-	member  *peer.Hquorum
-	session *quorum.Session
-	office  *election.Election
-	term    *election.Term
-	server  *liveness.Registration
+	member   *peer.Hquorum
+	session  *quorum.Session
+	election *election.Election
+	term     *election.Term
+	server   *liveness.Registration
 }
 
 func (j *jobs) lead(*scenario) (err error) {
@@ -50,11 +51,11 @@ func (j *jobs) lead(*scenario) (err error) {
 	if j.session, err = quorum.Connect(j.ctx, quorum.Options{Servers: []string{j.member.Addr()}}); err != nil {
 		return err
 	}
-	if j.office, err = election.New(election.Options{Client: j.session, Server: name}); err != nil {
+	if j.election, err = election.New(election.Options{Client: j.session, Server: name}); err != nil {
 		return err
 	}
-	j.t.Cleanup(j.office.Close)
-	if j.term, err = j.office.Campaign(j.ctx); err != nil {
+	j.t.Cleanup(j.election.Close)
+	if j.term, err = j.election.Campaign(j.ctx); err != nil {
 		return err
 	}
 	j.server, err = liveness.Register(j.ctx, j.session, liveness.Options{Server: name})
@@ -74,8 +75,8 @@ func (j *jobs) haveLeft(*scenario) error {
 	return j.server.Close(j.ctx)
 }
 
-// says runs a command, and fails unless its output has want.
-func (j *jobs) says(want string, args ...string) error {
+// expectOutput runs a command, and fails unless its output has want.
+func (j *jobs) expectOutput(want string, args ...string) error {
 	ctx, cancel := context.WithTimeout(j.ctx, spare)
 	defer cancel()
 	if got := ask(ctx, j.member.Binary(), append(args, "--zk", j.member.Addr())...); !strings.Contains(got, want) {
@@ -86,22 +87,22 @@ func (j *jobs) says(want string, args ...string) error {
 
 func (j *jobs) stayOut(*scenario) error {
 	return errors.Join(
-		j.says("HBase uses /hbase", "elect", "campaign", "--server", "localhost,2"),
-		j.says("HBase uses /hbase", "rs", "register", "--server", "localhost,2"),
+		j.expectOutput("HBase uses /hbase", "elect", "campaign", "--server", "localhost,2"),
+		j.expectOutput("HBase uses /hbase", "rs", "register", "--server", "localhost,2"),
 	)
 }
 
 func (j *jobs) resign(*scenario) error {
-	master, err := j.office.Leader(j.ctx)
+	master, err := j.election.Leader(j.ctx)
 	if err != nil {
 		return err
 	}
 	resign := []string{"elect", "resign", "--server", master.Server.String()}
-	if err := errors.Join(j.says("may be alive", resign...), j.cluster.Servers[0].Kill()); err != nil {
+	if err := errors.Join(j.expectOutput("may be alive", resign...), j.cluster.Servers[0].Kill()); err != nil {
 		return err
 	}
 	return j.await(spare, "the dead master's znode to be deleted", func(context.Context) (bool, error) {
-		err := j.says("is deleted", resign...)
+		err := j.expectOutput("is deleted", resign...)
 		return err == nil, err
 	})
 }

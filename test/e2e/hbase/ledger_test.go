@@ -13,22 +13,22 @@ const newTable = "recent:fresh"
 const batchRows = 10
 
 // java runs a command of a class in testdata.
-func (w *ward) java(class string, command ...string) {
+func (w *watchedCluster) java(class string, command ...string) {
 	w.t.Helper()
 	w.must(w.client.Do(w.ctx, nil, append([]string{"run", class}, command...)...))
 }
 
 // writeRows writes what countRows looks for.
-func (w *ward) writeRows() {
+func (w *watchedCluster) writeRows() {
 	w.writeFlushedRows()
 	w.writeUnflushedRows()
 }
 
 // writeFlushedRows also splits a table and creates one. Only the WALs of the system tables record that.
-func (w *ward) writeFlushedRows() {
-	w.java("Ledger", "write", judged, "flushed")
+func (w *watchedCluster) writeFlushedRows() {
+	w.java("Ledger", "write", judgeTable, "flushed")
 	w.java("Ledger", "write", table, "unsplit")
-	for _, name := range []string{judged, table, "hbase:namespace", "hbase:meta"} {
+	for _, name := range []string{judgeTable, table, "hbase:namespace", "hbase:meta"} {
 		w.stage("flush", name)
 	}
 	w.must(w.client.Split(w.ctx, table, "3"))
@@ -39,15 +39,15 @@ func (w *ward) writeFlushedRows() {
 	w.stage("flush", table)
 }
 
-func (w *ward) writeUnflushedRows() {
-	for _, name := range []string{judged, table, newTable} {
+func (w *watchedCluster) writeUnflushedRows() {
+	for _, name := range []string{judgeTable, table, newTable} {
 		w.java("Ledger", "write", name, "unflushed")
 	}
 }
 
-// countRows fails unless all rows are there. destroyed are the beginnings of the names of batches that the staged
-// damage itself has taken.
-func (w *ward) countRows(destroyed ...string) {
+// countRows fails unless all rows are present. destroyed lists name prefixes of the batches that the injected damage
+// itself has destroyed, which are not counted.
+func (w *watchedCluster) countRows(destroyed ...string) {
 	w.t.Helper()
 	command := []string{"run", "Ledger", "count"}
 	for _, name := range destroyed {

@@ -124,7 +124,7 @@ func (l *load) visit(worker int) {
 func (l *load) look(worker int, what operation, row string, ask func(ctx context.Context, table, row, column string) (string, error)) {
 	var found string
 	if l.do(worker, what, row, func() (err error) { found, err = ask(l.ctx, table, row, column); return err }) && found != value(row) {
-		l.problem(fmt.Errorf("%s of %s, which was acknowledged: %q", what, row, found))
+		l.finding(fmt.Errorf("%s of %s, which was acknowledged: %q", what, row, found))
 	}
 }
 
@@ -149,7 +149,7 @@ func (l *load) do(worker int, what operation, row string, ask func() error) bool
 	return err == nil
 }
 
-func (l *load) problem(err error) {
+func (l *load) finding(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.problems = append(l.problems, err)

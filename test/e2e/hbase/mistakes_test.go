@@ -14,19 +14,20 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// mistake is a way in which HBase does not come up.
+// mistake is an operator's error that keeps HBase from starting.
 type mistake struct {
 	name string
 	// prepare may change the machines and the options before anything has started.
-	prepare func(*trial)
-	// commit returns when HBase has aborted, or has begun to wait.
-	commit func(*trial) (correct func())
-	// waits is the time that the rule allows HBase, if that only waits.
-	waits time.Duration
-	// rule is that of the first problem, and says are parts of it or its advice. That quotes logged from a log.
-	rule   string
-	says   []string
-	logged string
+	prepare func(*deployment)
+	// cause makes the mistake. It returns when HBase has aborted, or has begun to wait.
+	cause func(*deployment) (correct func())
+	// gracePeriod is how long the rule lets HBase wait before it reports a finding. It is zero if HBase does not wait.
+	gracePeriod time.Duration
+	// rule is the rule of the first finding. Its message or advice must contain wantParts, and also logged, which is a
+	// quote from an HBase log.
+	rule      string
+	wantParts []string
+	logged    string
 }
 
 const (
@@ -35,17 +36,17 @@ const (
 	serverWaits  = "reportForDuty failed"
 )
 
-var allowed = doctor.DefaultThresholds()
+var thresholds = doctor.DefaultThresholds()
 
 var mistakes = []mistake{
-	{name: "no-namenode", rule: "M2", says: says("HDFS", "hbase.rootdir"), logged: masterAborts,
-		commit: func(d *trial) func() {
+	{name: "no-namenode", rule: "M2", wantParts: parts("HDFS", "hbase.rootdir"), logged: masterAborts,
+		cause: func(d *deployment) func() {
 			d.writeRows()
 			d.shutDown()
 			return d.abortOn("hbase.rootdir=hdfs://" + peer.FreeAddress(d.t) + "/hbase")
 		}},
-	{name: "formatted-again", waits: allowed.NotReady, rule: "A1",
-		says: says("hbase.rootdir", "zookeeper.znode.parent"), commit: func(d *trial) func() {
+	{name: "formatted-again", gracePeriod: thresholds.NotReady, rule: "A1",
+		wantParts: parts("hbase.rootdir", "zookeeper.znode.parent"), cause: func(d *deployment) func() {
 			d.writeRows()
 			d.shutDown()
 			d.must(os.RemoveAll(d.root()))
@@ -53,20 +54,21 @@ var mistakes = []mistake{
 			d.awaitLog(masterWaits)
 			return func() {
 				d.killAll()
-				d.written = false
+				d.hasRows = false
 				d.startBoth("hbase.rootdir=file://"+d.root()+"-new", "zookeeper.znode.parent=/new")
 				d.restartMembers("--znode-parent=/new")
 			}
 		}},
-	{name: "all-killed", rule: "R6", says: says("probably died", "start it again"), commit: func(d *trial) func() {
-		d.writeRows()
-		d.killAll()
-		peer.Prints(d.t, time.Minute, d.members[0].Binary(), append([]string{"status"}, d.views()[0]...),
-			"CRITICAL: 2 servers have probably died", "0 of 1 region server up")
-		return func() { d.startBoth() }
-	}},
-	{name: "loopback-in-hosts", prepare: (*trial).useMachines, waits: allowed.NoServers,
-		rule: "C4", says: says("/etc/hosts", "127.0.1.1"), commit: func(d *trial) func() {
+	{name: "all-killed", rule: "R6", wantParts: parts("probably died", "start it again"),
+		cause: func(d *deployment) func() {
+			d.writeRows()
+			d.killAll()
+			peer.Prints(d.t, time.Minute, d.members[0].Binary(), append([]string{"status"}, d.views()[0]...),
+				"CRITICAL: 2 servers have probably died", "0 of 1 region server up")
+			return func() { d.startBoth() }
+		}},
+	{name: "loopback-in-hosts", prepare: (*deployment).useMachines, gracePeriod: thresholds.NoServers,
+		rule: "C4", wantParts: parts("/etc/hosts", "127.0.1.1"), cause: func(d *deployment) func() {
 			d.startBoth()
 			d.awaitLog(serverWaits)
 			return func() {
@@ -75,8 +77,8 @@ var mistakes = []mistake{
 				d.startBoth()
 			}
 		}},
-	{name: "rootdir-mistyped", waits: allowed.NotReady, rule: "A1", says: says("correct hbase.rootdir"),
-		commit: func(d *trial) func() {
+	{name: "rootdir-mistyped", gracePeriod: thresholds.NotReady, rule: "A1", wantParts: parts("correct hbase.rootdir"),
+		cause: func(d *deployment) func() {
 			d.writeRows()
 			d.shutDown()
 			d.startBoth("hbase.rootdir=file://" + d.root() + "x")
@@ -91,14 +93,14 @@ var mistakes = []mistake{
 				d.startBoth()
 			}
 		}},
-	{name: "no-namenode-after-crash", rule: "M2", says: says("HDFS", "hbase.rootdir"), logged: masterAborts,
-		commit: func(d *trial) func() {
+	{name: "no-namenode-after-crash", rule: "M2", wantParts: parts("HDFS", "hbase.rootdir"), logged: masterAborts,
+		cause: func(d *deployment) func() {
 			d.writeRows()
 			d.must(d.master.Kill())
 			return d.abortOn("hbase.rootdir=hdfs://" + peer.FreeAddress(d.t) + "/hbase")
 		}},
-	{name: "rootdir-not-writable", prepare: (*trial).obeyPermissions, rule: "M2", says: says("not writable"),
-		logged: masterAborts, commit: func(d *trial) func() {
+	{name: "rootdir-not-writable", prepare: (*deployment).obeyPermissions, rule: "M2", wantParts: parts("not writable"),
+		logged: masterAborts, cause: func(d *deployment) func() {
 			d.must(os.Mkdir(d.root(), 0o555))
 			start := d.abortOn()
 			return func() {
@@ -106,20 +108,21 @@ var mistakes = []mistake{
 				start()
 			}
 		}},
-	{name: "no-hsync", rule: "M2", says: says("hbase.unsafe.stream.capability.enforce"), logged: masterAborts,
-		commit: func(d *trial) func() {
+	{name: "no-hsync", rule: "M2", wantParts: parts("hbase.unsafe.stream.capability.enforce"), logged: masterAborts,
+		cause: func(d *deployment) func() {
 			return d.abortOn("hbase.unsafe.stream.capability.enforce=true", "hbase.wal.provider=defaultProvider",
 				"fs.file.impl=org.apache.hadoop.fs.LocalFileSystem")
 		}},
-	{name: "safe-mode", prepare: (*trial).useHDFS, waits: allowed.NotReady, rule: "A1", says: says("safe mode"),
-		commit: func(d *trial) func() {
+	{name: "safe-mode", prepare: (*deployment).useHDFS, gracePeriod: thresholds.NotReady, rule: "A1",
+		wantParts: parts("safe mode"),
+		cause: func(d *deployment) func() {
 			d.must(d.hdfs.Run(d.ctx, peer.DFSAdmin, "-safemode", "enter"))
 			d.startBoth()
 			d.awaitLog("Waiting for dfs to exit safe mode")
 			return func() { d.must(d.hdfs.Run(d.ctx, peer.DFSAdmin, "-safemode", "leave")) }
 		}},
-	{name: "server-has-other-parent", waits: allowed.NoServers, rule: "R8",
-		says: says("/other", "zookeeper.znode.parent"), commit: func(d *trial) func() {
+	{name: "server-has-other-parent", gracePeriod: thresholds.NoServers, rule: "R8",
+		wantParts: parts("/other", "zookeeper.znode.parent"), cause: func(d *deployment) func() {
 			d.start(peer.Master)
 			d.start(peer.RegionServer, "zookeeper.znode.parent=/other")
 			d.awaitLog("No servers available")
@@ -128,8 +131,9 @@ var mistakes = []mistake{
 				d.start(peer.RegionServer)
 			}
 		}},
-	{name: "master-out-of-reach", waits: allowed.NoServers, rule: "R8", says: says("ss -ltnp"), logged: serverWaits,
-		commit: func(d *trial) func() {
+	{name: "master-out-of-reach", gracePeriod: thresholds.NoServers, rule: "R8", wantParts: parts("ss -ltnp"),
+		logged: serverWaits,
+		cause: func(d *deployment) func() {
 			d.startBoth("hbase.master.ipc.address=127.0.0.2")
 			d.awaitLog(serverWaits)
 			return func() {
@@ -148,9 +152,9 @@ func TestDoctorNamesMistakes(t *testing.T) {
 }
 
 func (m mistake) try(t *testing.T) {
-	d := newTrial(t, m.prepare)
-	correct := m.commit(d)
-	d.expectFirst(m.waits+time.Minute, m.rule, append(m.says, m.logged)...)
+	d := newDeployment(t, m.prepare)
+	correct := m.cause(d)
+	d.expectFirst(m.gracePeriod+time.Minute, m.rule, append(m.wantParts, m.logged)...)
 	if m.logged != "" {
 		d.awaitLog(m.logged)
 	}
@@ -159,11 +163,12 @@ func (m mistake) try(t *testing.T) {
 	d.expectHealthy()
 }
 
-// TestSoundStartRaisesNothing is the opposite: no HBase, a start whose region server is late, and a shutdown.
+// TestSoundStartRaisesNothing checks that there is no alarm without a mistake: before HBase starts, during a start
+// whose region server is late, and after a shutdown.
 func TestSoundStartRaisesNothing(t *testing.T) {
 	suite.In(t, suite.StartOutages)
-	d := newTrial(t, nil)
-	d.hearNoAlarm()
+	d := newDeployment(t, nil)
+	d.expectNoAlarm()
 	d.start(peer.Master)
 	d.awaitLog("Registered as active master")
 	time.Sleep(5 * time.Second)
@@ -177,7 +182,7 @@ func TestSoundStartRaisesNothing(t *testing.T) {
 }
 
 // useHDFS puts HBase's files on a NameNode and a DataNode.
-func (d *trial) useHDFS() {
+func (d *deployment) useHDFS() {
 	var err error
 	d.hdfs, err = peer.StartHDFS(d.ctx, peer.Folder(d.t), nil)
 	d.must(err)
@@ -186,14 +191,15 @@ func (d *trial) useHDFS() {
 }
 
 // obeyPermissions takes away root's right to write everywhere.
-func (d *trial) obeyPermissions() {
+func (d *deployment) obeyPermissions() {
 	if os.Getuid() == 0 {
 		d.hbase.Enter = []string{"setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"}
 	}
 }
 
-// useMachines puts the quorum and the master on node0, and the region server on node1. Each is 127.0.1.1 to itself.
-func (d *trial) useMachines() {
+// useMachines puts the quorum and the master on node0, and the region server on node1. Each machine resolves its own
+// name to 127.0.1.1.
+func (d *deployment) useMachines() {
 	network, dir := lab.For(d.t), d.t.TempDir()
 	for n := range 2 {
 		m, err := network.Add()
@@ -215,7 +221,7 @@ func (d *trial) useMachines() {
 // node is a machine with its own hosts file.
 type node struct{ name, ip, hosts string }
 
-func (d *trial) writeHosts(loopback bool) {
+func (d *deployment) writeHosts(loopback bool) {
 	for _, own := range d.nodes {
 		text := "127.0.0.1 localhost\n"
 		for _, n := range d.nodes {

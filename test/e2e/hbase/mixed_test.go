@@ -10,7 +10,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// mixedLoad is the pause in milliseconds, and the clients, of the load under which the doctor is tested.
+// mixedLoad is the load under which the doctor is tested, as arguments of testdata/Mixed.java: the pause in
+// milliseconds, and then the kind of each client.
 const mixedLoad = "500 get get get scan batch increment condition wrong-put"
 
 // quickQuotas makes HBase apply quotas within seconds.
@@ -24,12 +25,12 @@ var quickQuotas = map[string]string{
 }
 
 // startClients starts clients of testdata/Mixed.java.
-func (w *ward) startClients(table, load string) {
+func (w *watchedCluster) startClients(table, load string) {
 	w.must(w.client.Do(w.ctx, nil, strings.Fields("run Mixed "+table+" "+load)...))
 }
 
 // stopClients stops all clients, and returns how many of their calls have succeeded and failed.
-func (w *ward) stopClients() (counts string) {
+func (w *watchedCluster) stopClients() (counts string) {
 	w.must(w.client.Do(w.ctx, &counts, "run", "Mixed", "stop"))
 	w.log("the clients' calls: %s", counts)
 	return counts
@@ -41,7 +42,7 @@ func TestDoctorIgnoresMistakes(t *testing.T) {
 	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase26, peer.HBase22} {
 		peer.RunSideBySide(t, string(version), func(t *testing.T) {
-			w := startWard(t, peer.HBaseOptions{
+			w := startWatchedCluster(t, peer.HBaseOptions{
 				Version: version, SessionTimeout: usualTimeout, Properties: quickQuotas,
 			})
 			for _, c := range []struct{ setup, load, want string }{
@@ -51,7 +52,7 @@ func TestDoctorIgnoresMistakes(t *testing.T) {
 			} {
 				w.stage(c.setup)
 				w.awaitHealthy()
-				w.startClients(judged, c.load)
+				w.startClients(judgeTable, c.load)
 				for range 70 {
 					time.Sleep(time.Second)
 					verdicts, _ := w.verdicts()

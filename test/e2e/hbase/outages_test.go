@@ -16,146 +16,162 @@ import (
 // outage is a way in which HBase fails.
 type outage struct {
 	name string
-	// main outages are staged on HBase 2.2, too.
-	main bool
-	// needsRepair allows the doctor to advise HBCK2. spares means that the judge may be served meanwhile.
-	needsRepair, spares bool
-	// says are parts of a problem that every member must report.
-	says  []string
-	cause func(*set) (cure func())
+	// alsoOnHBase22 means that the outage is tested on HBase 2.2, too.
+	alsoOnHBase22 bool
+	// needsRepair allows the doctor to advise HBCK2. clientsMaySucceed means that the judge need not fail.
+	needsRepair, clientsMaySucceed bool
+	// wantParts are substrings of a finding that every member must report.
+	wantParts []string
+	cause     func(*stagedCluster) (cure func())
 }
 
-func says(parts ...string) []string { return parts }
+func parts(parts ...string) []string { return parts }
 
-// missedByDefault has the outages that need --hbase-counters. docs/doctor.md lists them, too.
+// missedByDefault lists the outages that the doctor detects only with --hbase-counters. docs/doctor.md lists them, too.
 var missedByDefault = map[peer.HBaseVersion][]string{
 	peer.HBase26: {"file-damaged-halfway", "memstore-full"},
 	peer.HBase22: {"memstore-full", "datanode-hangs", "datanode-hangs-under-load"},
 }
 
 var storageOutages = []outage{
-	{name: "blocks-lost", main: true, says: says("C6 Reads of table judged", "BlockMissing"),
-		cause: func(s *set) func() { return s.damageBlocks(os.Remove) }},
-	{name: "file-damaged-halfway", spares: true, says: says("C6", "wrong checksums"), cause: func(s *set) func() {
-		s.stage("fill")
-		return s.damageBlocks(flipMiddle)
-	}},
-	{name: "files-deleted", says: says("C6 Reads of table judged", "FileNotFound"), cause: func(s *set) func() {
-		s.flushJudged()
-		s.stage("delete-files", s.target.Encoded)
-		return s.truncate
-	}},
-	{name: "datanode-hangs", main: true, says: says("C5", "Check HDFS first"), cause: hangDataNode},
-	{name: "wal-damaged", main: true, says: says("A5", "ServerCrashProcedure"), cause: func(s *set) func() {
-		folder, file := "/hbase/WALs/"+s.victimName, "/"+strings.ReplaceAll(s.victimName, ",", "%2C")+".1700000000000"
-		s.stage("write-junk", folder+file)
-		s.kill(s.victim)
-		s.revive()
-		return func() { s.stage("move-aside", folder+"-splitting"+file) }
-	}},
-	{name: "hfile-damaged", main: true, says: says("A5", "TransitRegionStateProcedure"), cause: damageHFile},
-	{name: "safe-mode", spares: true, says: says("A7", "CreateTable", "safe mode"), cause: func(s *set) func() {
-		s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
-		created := make(chan error, 1)
-		go func() { created <- s.client.Create(s.ctx, "late", family) }()
-		return func() {
-			// If safe mode ends in the middle of an attempt, HBase creates the table without a descriptor.
-			s.kill(s.master)
-			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
-			s.awaitAborts()
-			s.log("create: %v", <-created)
-		}
-	}},
-	{name: "datanode-hangs-under-load", main: true, says: says("Check HDFS first"), cause: func(s *set) func() {
-		defer s.stage("begin-puts")
-		return hangDataNode(s)
-	}},
-	{name: "namenode-dies", cause: func(s *set) func() { return s.killHDFS(peer.NameNode) }},
-	{name: "datanode-dies", cause: func(s *set) func() { return s.killHDFS(peer.DataNode) }},
+	{name: "blocks-lost", alsoOnHBase22: true, wantParts: parts("C6 Reads of table judged", "BlockMissing"),
+		cause: func(s *stagedCluster) func() { return s.damageBlocks(os.Remove) }},
+	{name: "file-damaged-halfway", clientsMaySucceed: true, wantParts: parts("C6", "wrong checksums"),
+		cause: func(s *stagedCluster) func() {
+			s.stage("fill")
+			return s.damageBlocks(flipMiddle)
+		}},
+	{name: "files-deleted", wantParts: parts("C6 Reads of table judged", "FileNotFound"),
+		cause: func(s *stagedCluster) func() {
+			s.flushJudgeTable()
+			s.stage("delete-files", s.target.Encoded)
+			return s.truncate
+		}},
+	{name: "datanode-hangs", alsoOnHBase22: true, wantParts: parts("C5", "Check HDFS first"), cause: hangDataNode},
+	{name: "wal-damaged", alsoOnHBase22: true, wantParts: parts("A5", "ServerCrashProcedure"),
+		cause: func(s *stagedCluster) func() {
+			folder := "/hbase/WALs/" + s.victimName
+			file := "/" + strings.ReplaceAll(s.victimName, ",", "%2C") + ".1700000000000"
+			s.stage("write-junk", folder+file)
+			s.kill(s.victim)
+			s.restartDeadServers()
+			return func() { s.stage("move-aside", folder+"-splitting"+file) }
+		}},
+	{name: "hfile-damaged", alsoOnHBase22: true, wantParts: parts("A5", "TransitRegionStateProcedure"),
+		cause: damageHFile},
+	{name: "safe-mode", clientsMaySucceed: true, wantParts: parts("A7", "CreateTable", "safe mode"),
+		cause: func(s *stagedCluster) func() {
+			s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "enter"))
+			created := make(chan error, 1)
+			go func() { created <- s.client.Create(s.ctx, "late", family) }()
+			return func() {
+				// If safe mode ends in the middle of an attempt, HBase creates the table without a descriptor.
+				s.kill(s.master)
+				s.must(s.hdfs.Run(s.ctx, peer.DFSAdmin, "-safemode", "leave"))
+				s.awaitAborts()
+				s.log("create: %v", <-created)
+			}
+		}},
+	{name: "datanode-hangs-under-load", alsoOnHBase22: true, wantParts: parts("Check HDFS first"),
+		cause: func(s *stagedCluster) func() {
+			defer s.stage("begin-puts")
+			return hangDataNode(s)
+		}},
+	{name: "namenode-dies", cause: func(s *stagedCluster) func() { return s.killHDFS(peer.NameNode) }},
+	{name: "datanode-dies", cause: func(s *stagedCluster) func() { return s.killHDFS(peer.DataNode) }},
 }
 
 var regionOutages = []outage{
-	{name: "memstore-full", main: true, says: says("C7", "RegionTooBusyException"), cause: func(s *set) func() {
-		defer s.stage("fill")
-		return s.tell(s.victim, "hold-flush")
-	}},
-	{name: "space-quota", says: says("C7 Table judged exceeds"), cause: func(s *set) func() {
+	{name: "memstore-full", alsoOnHBase22: true, wantParts: parts("C7", "RegionTooBusyException"),
+		cause: func(s *stagedCluster) func() {
+			defer s.stage("fill")
+			return s.injectFault(s.victim, "hold-flush")
+		}},
+	{name: "space-quota", wantParts: parts("C7 Table judged exceeds"), cause: func(s *stagedCluster) func() {
 		s.stage("fill")
 		s.stage("limit-space", "1000")
 		return func() { s.stage("limit-space", "1000000000") }
 	}},
-	{name: "region-closed", main: true, needsRepair: true, says: says("A5 1 region of table judged is offline"),
-		cause: func(s *set) func() {
+	{name: "region-closed", alsoOnHBase22: true, needsRepair: true,
+		wantParts: parts("A5 1 region of table judged is offline"),
+		cause: func(s *stagedCluster) func() {
 			s.closeTarget()
-			s.diagnosed("A5")
-			s.serves(map[string]string{"/metrics": `hquorum_hbase_regions{cluster="/hbase",state="offline"} 1`})
+			s.awaitFinding("A5")
+			s.expectPages(map[string]string{"/metrics": `hquorum_hbase_regions{cluster="/hbase",state="offline"} 1`})
 			return s.assign
 		}},
-	{name: "hole-in-meta", main: true, needsRepair: true, says: says("A6", `from "3" to "4"`, "`move 'REGION'`"),
-		cause: func(s *set) func() {
+	{name: "hole-in-meta", alsoOnHBase22: true, needsRepair: true,
+		wantParts: parts("A6", `from "3" to "4"`, "`move 'REGION'`"),
+		cause: func(s *stagedCluster) func() {
 			s.stage("delete-row", s.target.Name)
 			return s.moveAsAdvised
 		}},
-	{name: "server-forgets-regions", says: says("A5 3 regions", "restart it"), cause: func(s *set) func() {
-		stop := s.tell(s.victim, "forget")
-		return func() {
-			stop()
-			s.kill(s.victim)
-			s.revive()
-		}
-	}},
-	{name: "meta-names-wrong-server", says: says("A5", "does not serve it", "`move"), cause: func(s *set) func() {
-		s.stage("misplace", s.target.Name, s.keeperName)
-		return s.moveAsAdvised
-	}},
-	{name: "region-lost", needsRepair: true, says: says("A6", "missing"), cause: func(s *set) func() {
+	{name: "server-forgets-regions", wantParts: parts("A5 3 regions", "restart it"),
+		cause: func(s *stagedCluster) func() {
+			stop := s.injectFault(s.victim, "forget")
+			return func() {
+				stop()
+				s.kill(s.victim)
+				s.restartDeadServers()
+			}
+		}},
+	{name: "meta-names-wrong-server", wantParts: parts("A5", "does not serve it", "`move"),
+		cause: func(s *stagedCluster) func() {
+			s.stage("misplace", s.target.Name, s.survivorName)
+			return s.moveAsAdvised
+		}},
+	{name: "region-lost", needsRepair: true, wantParts: parts("A6", "missing"), cause: func(s *stagedCluster) func() {
 		s.closeTarget()
 		s.stage("delete-row", s.target.Name)
 		return func() {
-			s.diagnosed("reportMissingRegionsInMeta default:judged")
+			s.awaitFinding("reportMissingRegionsInMeta default:judged")
 			s.repair("addFsRegionsMissingInMeta default:judged")
 			s.terminate(s.master)
-			s.revive()
+			s.restartDeadServers()
 			s.assign()
 		}
 	}},
-	{name: "stale-row-in-meta", says: says("A6 2 regions", "overlapping"), cause: func(s *set) func() {
+	{name: "stale-row-in-meta", wantParts: parts("A6 2 regions", "overlapping"), cause: func(s *stagedCluster) func() {
 		s.stage("add-stale-row")
 		return func() { s.stage("delete-stale-row") }
 	}},
-	{name: "table-left-disabling", main: true, needsRepair: true, says: says("T4"), cause: func(s *set) func() {
-		s.closeTarget()
-		s.repair("setTableState judged DISABLING")
-		return func() {
-			s.followAdvice("setTableState")
-			s.assign()
-		}
-	}},
-	{name: "close-hangs", says: says("A5", "CloseRegionProcedure"), cause: func(s *set) func() {
+	{name: "table-left-disabling", alsoOnHBase22: true, needsRepair: true, wantParts: parts("T4"),
+		cause: func(s *stagedCluster) func() {
+			s.closeTarget()
+			s.repair("setTableState judged DISABLING")
+			return func() {
+				s.followAdvice("setTableState")
+				s.assign()
+			}
+		}},
+	{name: "close-hangs", wantParts: parts("A5", "CloseRegionProcedure"), cause: func(s *stagedCluster) func() {
 		defer s.moveTarget()
-		return s.tell(s.victim, "hold-close")
+		return s.injectFault(s.victim, "hold-close")
 	}},
 }
 
 var serverOutages = []outage{
-	{name: "reads-fail", main: true, says: says("C6 Reads of table judged fail with IOException on localhost"),
-		cause: func(s *set) func() { return s.tell(s.victim, "fail-reads") }},
-	{name: "one-server-loops", main: true, spares: true, says: says("R12"), cause: loopVictim},
-	{name: "meta-server-blocked", main: true, says: says("C1", "It carries hbase:meta"), cause: func(s *set) func() {
-		defer s.stage("begin-gets", "0")
-		return s.tell(s.keeper, "hold-gets")
+	{name: "reads-fail", alsoOnHBase22: true,
+		wantParts: parts("C6 Reads of table judged fail with IOException on localhost"),
+		cause:     func(s *stagedCluster) func() { return s.injectFault(s.victim, "fail-reads") }},
+	{name: "one-server-loops", alsoOnHBase22: true, clientsMaySucceed: true, wantParts: parts("R12"),
+		cause: loopVictim},
+	{name: "meta-server-blocked", alsoOnHBase22: true, wantParts: parts("C1", "It carries hbase:meta"),
+		cause: func(s *stagedCluster) func() {
+			defer s.stage("begin-gets", "0")
+			return s.injectFault(s.survivor, "hold-gets")
+		}},
+	{name: "restart-loop", clientsMaySucceed: true, wantParts: parts("R12"), cause: restartLoop},
+	{name: "writes-blocked", wantParts: parts("C5 Writes hang on localhost"), cause: func(s *stagedCluster) func() {
+		return s.injectFault(s.victim, "hold-puts")
 	}},
-	{name: "restart-loop", spares: true, says: says("R12"), cause: restartLoop},
-	{name: "writes-blocked", says: says("C5 Writes hang on localhost"), cause: func(s *set) func() {
-		return s.tell(s.victim, "hold-puts")
-	}},
-	{name: "cluster-restarts", says: says("A1"), cause: func(s *set) func() {
-		s.kill(s.master, s.keeper, s.victim)
+	{name: "cluster-restarts", wantParts: parts("A1"), cause: func(s *stagedCluster) func() {
+		s.kill(s.master, s.survivor, s.victim)
 		s.supervise(&s.master)
-		return s.revive
+		return s.restartDeadServers
 	}},
-	{name: "members-restart", says: says("C1"), cause: func(s *set) func() {
-		stop := s.tell(s.victim, "hold-gets")
+	{name: "members-restart", wantParts: parts("C1"), cause: func(s *stagedCluster) func() {
+		stop := s.injectFault(s.victim, "hold-gets")
 		s.stage("begin-gets", "3")
 		for _, m := range s.members { // one of them makes the calls
 			time.Sleep(15 * time.Second)
@@ -164,14 +180,14 @@ var serverOutages = []outage{
 		}
 		return stop
 	}},
-	{name: "server-paused", says: says("C1", "kill the process"), cause: func(s *set) func() {
+	{name: "server-paused", wantParts: parts("C1", "kill the process"), cause: func(s *stagedCluster) func() {
 		s.must(s.victim.Signal(syscall.SIGSTOP))
 		return func() {
 			s.kill(s.victim)
-			s.revive()
+			s.restartDeadServers()
 		}
 	}},
-	{name: "failover-with-region-offline", says: says("A5"), cause: func(s *set) func() {
+	{name: "failover-with-region-offline", wantParts: parts("A5"), cause: func(s *stagedCluster) func() {
 		backup, err := s.cluster.Start(peer.Master)
 		s.must(err)
 		cure := damageHFile(s)
@@ -179,29 +195,30 @@ var serverOutages = []outage{
 		former := s.master
 		s.kill(former)
 		s.master = backup
-		s.revive()
+		s.restartDeadServers()
 		s.supervise(&former) // as the new backup
 		return cure
 	}},
-	{name: "server-dies-without-master", says: says("A5", "Start a master"), cause: func(s *set) func() {
-		s.terminate(s.master)
-		s.kill(s.victim)
-		return s.revive
-	}},
+	{name: "server-dies-without-master", wantParts: parts("A5", "Start a master"),
+		cause: func(s *stagedCluster) func() {
+			s.terminate(s.master)
+			s.kill(s.victim)
+			return s.restartDeadServers
+		}},
 }
 
-// awaitAborts gives the servers time to abort after trouble with HDFS, and starts them again.
-func (s *set) awaitAborts() {
+// awaitAborts gives the servers time to abort after an HDFS failure, and starts them again.
+func (s *stagedCluster) awaitAborts() {
 	time.Sleep(5 * time.Second)
 	for _, server := range s.cluster.Alive() {
 		if server.Said("ABORTING master") || server.Role == peer.RegionServer && server.Said("ABORTING") {
 			s.kill(server)
 		}
 	}
-	s.revive()
+	s.restartDeadServers()
 }
 
-func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
+func (s *stagedCluster) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
 	s.must(s.hdfs.Daemon(daemon).Kill())
 	s.stage("begin-roll", s.victimName)
 	return func() {
@@ -214,9 +231,9 @@ func (s *set) killHDFS(daemon peer.HDFSDaemon) (cure func()) {
 	}
 }
 
-// hangDataNode first waits until hquorum has read hbase:meta after its flush, which puts it into the block cache.
-// Otherwise hbase:meta hangs too, and the doctor reports that in place of the writes.
-func hangDataNode(s *set) (cure func()) {
+// hangDataNode pauses the DataNode. It first waits until hquorum has read hbase:meta after its flush, which puts it
+// into the block cache. Otherwise hbase:meta would hang too, and the doctor would report that instead of the writes.
+func hangDataNode(s *stagedCluster) (cure func()) {
 	s.must(s.await(spare, "a count of the new regions", func(context.Context) (bool, error) {
 		time.Sleep(time.Second)
 		verdicts, _ := s.verdicts()
@@ -230,10 +247,10 @@ func hangDataNode(s *set) (cure func()) {
 	}
 }
 
-// flushJudged puts the judge's rows into files, and leaves time for the compaction that may follow.
-func (s *set) flushJudged() {
+// flushJudgeTable puts the judge's rows into files, and leaves time for the compaction that may follow.
+func (s *stagedCluster) flushJudgeTable() {
 	time.Sleep(3 * time.Second)
-	s.stage("flush", judged)
+	s.stage("flush", judgeTable)
 	time.Sleep(5 * time.Second)
 }
 
@@ -247,9 +264,9 @@ func flipMiddle(path string) error {
 	return os.WriteFile(path, data, 0o644)
 }
 
-// damageBlocks damages the DataNode's files for the target.
-func (s *set) damageBlocks(damage func(path string) error) (cure func()) {
-	s.flushJudged()
+// damageBlocks damages the DataNode's block files of the target region.
+func (s *stagedCluster) damageBlocks(damage func(path string) error) (cure func()) {
+	s.flushJudgeTable()
 	var blocks string
 	s.must(s.client.Do(s.ctx, &blocks, "run", "Stage", "blocks", s.target.Encoded))
 	s.must(filepath.WalkDir(s.hdfsDir, func(path string, _ fs.DirEntry, _ error) error {
@@ -261,8 +278,8 @@ func (s *set) damageBlocks(damage func(path string) error) (cure func()) {
 	return s.truncate
 }
 
-func damageHFile(s *set) (cure func()) {
-	file := "/hbase/data/default/" + judged + "/" + s.target.Encoded + "/f/0123456789abcdef0123456789abcdef"
+func damageHFile(s *stagedCluster) (cure func()) {
+	file := "/hbase/data/default/" + judgeTable + "/" + s.target.Encoded + "/f/0123456789abcdef0123456789abcdef"
 	s.stage("write-junk", file)
 	s.moveTarget()
 	return func() { s.stage("move-aside", file) }
@@ -270,8 +287,8 @@ func damageHFile(s *set) (cure func()) {
 
 // restartLoop makes each region server abort at its first write, under a supervisor. HBase 2.2.3 can hang in this
 // loop, on ZooKeeper too: its master aborts, and the next one keeps waiting for hbase:meta on a dead server.
-func restartLoop(s *set) (cure func()) {
-	stopKeeper, stopVictim := s.tell(s.keeper, "abort"), s.tell(s.victim, "abort")
+func restartLoop(s *stagedCluster) (cure func()) {
+	stopSurvivor, stopVictim := s.injectFault(s.survivor, "abort"), s.injectFault(s.victim, "abort")
 	before := len(s.cluster.Servers)
 	stalled := before
 	s.must(s.await(5*spare, "nine restarts in a row", func(context.Context) (bool, error) {
@@ -283,22 +300,22 @@ func restartLoop(s *set) (cure func()) {
 		if !s.master.Alive() {
 			stalled = len(s.cluster.Servers)
 		}
-		s.supervise(&s.master, &s.keeper, &s.victim)
+		s.supervise(&s.master, &s.survivor, &s.victim)
 		return len(s.cluster.Servers) >= stalled+9, nil
 	}))
 	return func() {
-		stopKeeper()
+		stopSurvivor()
 		stopVictim()
 		s.awaitAborts()
 	}
 }
 
-// loopVictim makes only the victim abort at its first write. The keeper serves all regions between the deaths.
-func loopVictim(s *set) (cure func()) {
-	stop := s.tell(s.victim, "abort")
+// loopVictim makes only the victim abort at its first write. The survivor serves all regions between the aborts.
+func loopVictim(s *stagedCluster) (cure func()) {
+	stop := s.injectFault(s.victim, "abort")
 	milder := func(v verdict) bool { return v.State != "critical" }
 	for deaths := range 9 {
-		s.revive()
+		s.restartDeadServers()
 		s.must(s.await(spare, "the victim to abort", func(ctx context.Context) (bool, error) {
 			time.Sleep(time.Second)
 			verdicts, _ := s.verdicts()
@@ -311,15 +328,15 @@ func loopVictim(s *set) (cure func()) {
 	}
 	return func() {
 		stop()
-		s.revive()
+		s.restartDeadServers()
 	}
 }
 
 // returnTarget starts to move the target to the victim's current process, as the balancer would.
-func (s *set) returnTarget(ctx context.Context) error {
+func (s *stagedCluster) returnTarget(ctx context.Context) error {
 	status, err := s.client.Status(ctx)
 	for _, name := range status.RegionServers {
-		if name != s.keeperName {
+		if name != s.survivorName {
 			s.stage("begin-move", s.target.Encoded, name)
 		}
 	}

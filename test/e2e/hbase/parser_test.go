@@ -17,10 +17,11 @@ type fullTree struct{ guard.Tree }
 
 func (fullTree) Exists(string) bool { return true }
 
-// TestGuardAgreesWithHBase has HBase's own code read odd znodes. The doctor shares the guard's parsers.
+// TestGuardAgreesWithHBase checks that the guard accepts exactly those unusual znodes that HBase's own code can parse.
+// The doctor shares the guard's parsers.
 func TestGuardAgreesWithHBase(t *testing.T) {
 	suite.In(t, suite.Doctor)
-	w := &ward{scenario: start(t, peer.KindHquorum, peer.HBaseOptions{Version: peer.HBase26})}
+	w := &watchedCluster{scenario: start(t, peer.KindHquorum, peer.HBaseOptions{Version: peer.HBase26})}
 	w.must(w.cluster.AddClass(w.ctx, "testdata/Parser.java"))
 	client, cases := peer.Client(t, w.quorum.Addr(), time.Minute), 0
 	create := func(path string, data []byte) {

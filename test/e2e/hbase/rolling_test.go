@@ -16,8 +16,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestRollingRestart follows the manual under puts, and then again with a region server that never returns.
-func TestRollingRestart(t *testing.T) {
+// TestRollingRestartWaitsForEachServer follows the manual's recipe under a load of puts, and then again with a region
+// server that never returns.
+func TestRollingRestartWaitsForEachServer(t *testing.T) {
 	suite.In(t, suite.Routine)
 	peer.ShareCores(t)
 	peer.RunSideBySide(t, "on a member", func(t *testing.T) {
@@ -33,13 +34,15 @@ func TestRollingRestart(t *testing.T) {
 	})
 }
 
-func startRolling(t *testing.T, etcd ...string) *ward {
+func startRolling(t *testing.T, etcd ...string) *watchedCluster {
 	t.Setenv("HQUORUM_SILENCE", "B3") // the load opens new connections all the time
-	return startWard(t, peer.HBaseOptions{Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout}, etcd...)
+	return startWatchedCluster(t, peer.HBaseOptions{
+		Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout,
+	}, etcd...)
 }
 
-// rollTwice runs the recipe with a variable that names the quorum.
-func (w *ward) rollTwice(quorum string) {
+// rollTwice runs the recipe twice. quorum is the environment variable, as NAME=value, that points it at the quorum.
+func (w *watchedCluster) rollTwice(quorum string) {
 	recipe := manual.Read(w.t, "operations.md", "## Rolling restarts").Block()
 	hosts := map[string]*peer.HBaseServer{}
 	for _, server := range w.cluster.Alive() {
@@ -50,7 +53,7 @@ func (w *ward) rollTwice(quorum string) {
 	puts, err := w.startLoad()
 	w.must(err)
 
-	asked, said, err := w.roll(recipe, quorum, 10*time.Minute, func(host string) {
+	asked, output, err := w.roll(recipe, quorum, 10*time.Minute, func(host string) {
 		w.expectAllUp("before the restart of " + host)
 		if m := members[host]; m != nil {
 			w.must(m.Terminate(spare))
@@ -62,30 +65,32 @@ func (w *ward) rollTwice(quorum string) {
 		w.must(err)
 	})
 	if want := strings.Fields("m1 m2 rs1 rs2 zk1 zk2 zk3"); err != nil || !slices.Equal(asked, want) {
-		w.t.Fatalf("got restarts of %q, and %v: %s; want those of %q, and success", asked, err, said, want)
+		w.t.Fatalf("got restarts of %q, and %v: %s; want those of %q, and success", asked, err, output, want)
 	}
 	w.expectAllUp("at the end")
 
 	// The command starts while the server still runs. It must outlast the verdict's return to HEALTHY.
 	servers := strings.Replace(recipe, `roll hbase-master "m1 m2" && `, "", 1)
-	asked, said, err = w.roll(servers, quorum, 2*time.Minute, func(host string) {
+	asked, output, err = w.roll(servers, quorum, 2*time.Minute, func(host string) {
 		w.must(hosts[host].Signal(syscall.SIGTERM))
 	})
-	if err == nil || !slices.Equal(asked, []string{"rs1"}) || !hasAll(said, "still waiting for", "to come back") {
-		w.t.Fatalf("got stops of %q, and %v: %s; want only that of rs1, and a failure that names it", asked, err, said)
+	if err == nil || !slices.Equal(asked, []string{"rs1"}) || !hasAll(output, "still waiting for", "to come back") {
+		w.t.Fatalf("got stops of %q, and %v: %s; want only that of rs1, and a failure that names it", asked, err,
+			output)
 	}
 	w.stage("clear-dead")
-	if _, said, err = w.roll("hquorum status --wait", quorum, 10*time.Minute, nil); err != nil {
-		w.t.Errorf("after clear_deadservers, got %v: %s; want success", err, said)
+	if _, output, err = w.roll("hquorum status --wait", quorum, 10*time.Minute, nil); err != nil {
+		w.t.Errorf("after clear_deadservers, got %v: %s; want success", err, output)
 	}
 	puts.stop()
 	w.must(puts.verdict())
 }
 
-// roll runs a script in which ssh calls restart. It returns the hosts that it was asked for, and the script's stderr.
-func (w *ward) roll(
+// roll runs a script with a fake ssh that calls restart. It returns the hosts that the script has restarted, and its
+// stderr.
+func (w *watchedCluster) roll(
 	script, quorum string, timeout time.Duration, restart func(host string),
-) (hosts []string, said string, err error) {
+) (hosts []string, output string, err error) {
 	dir := w.t.TempDir()
 	for name, text := range map[string]string{
 		"ssh":     `echo "ssh $1"; read -r _`,
@@ -115,8 +120,8 @@ func (w *ward) roll(
 	return hosts, stderr.String(), err
 }
 
-// expectAllUp asks HBase and the members themselves.
-func (w *ward) expectAllUp(when string) {
+// expectAllUp checks that all servers are up by asking HBase and the members directly.
+func (w *watchedCluster) expectAllUp(when string) {
 	s, err := w.client.Status(w.ctx)
 	if err != nil || s.Active == "" || len(s.Backups) != 1 || len(s.RegionServers) != 2 {
 		w.t.Errorf("%s, got %+v, %v; want two masters and two region servers", when, s, err)

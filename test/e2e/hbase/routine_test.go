@@ -17,7 +17,7 @@ import (
 )
 
 // restart stops one of two masters and two region servers, and starts it again.
-func (w *ward) restart(name string) {
+func (w *watchedCluster) restart(name string) {
 	server, err := w.cluster.ByName(name)
 	w.must(err)
 	w.terminate(server)
@@ -31,8 +31,8 @@ func (w *ward) restart(name string) {
 	w.log("restarted the %s %s", server.Role, name)
 }
 
-// byDefault restarts the members one at a time, without the counters, and with or without the checks.
-func (w *ward) byDefault(checks bool) {
+// restartWithoutCounters restarts the members one at a time, without the counters, and with or without the checks.
+func (w *watchedCluster) restartWithoutCounters(checks bool) {
 	for _, m := range w.members {
 		w.must(m.Terminate(spare))
 		m.Replace(m.Binary(), "--hbase-counters=false", fmt.Sprint("--hbase-checks=", checks))
@@ -40,18 +40,19 @@ func (w *ward) byDefault(checks bool) {
 	}
 }
 
-// TestRoutineShowsNothingRed does a day's work in a few minutes, and reads the incident report.
+// TestRoutineShowsNothingRed performs a day's routine maintenance in a few minutes. The incident report must show no
+// failure.
 func TestRoutineShowsNothingRed(t *testing.T) {
 	suite.In(t, suite.Routine)
 	peer.ShareCores(t)
 	for _, version := range []peer.HBaseVersion{peer.HBase22, peer.HBase25, peer.HBase26} {
 		peer.RunSideBySide(t, string(version), func(t *testing.T) {
-			w := startWard(t, peer.HBaseOptions{
+			w := startWatchedCluster(t, peer.HBaseOptions{
 				Version: version, Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout,
 			})
 			w.awaitHealthy() // a slow start of HBase is no routine work
 			since := time.Now().Format(time.RFC3339Nano)
-			w.byDefault(true)
+			w.restartWithoutCounters(true)
 			w.awaitHealthy()
 			w.doRoutine()
 			w.awaitHealthy()
@@ -60,13 +61,13 @@ func TestRoutineShowsNothingRed(t *testing.T) {
 	}
 }
 
-func (w *ward) doRoutine() {
+func (w *watchedCluster) doRoutine() {
 	for _, command := range []string{"create", "fill", "flush judged", "compact judged", "truncate", "read-only"} {
 		w.stage(strings.Fields(command)...)
 	}
 	w.must(w.client.Snapshot(w.ctx, "nightly", table))
 	w.must(w.client.DeleteSnapshot(w.ctx, "nightly"))
-	w.must(w.client.Drop(w.ctx, judged))
+	w.must(w.client.Drop(w.ctx, judgeTable))
 	w.must(w.client.Split(w.ctx, table, "row00005"))
 	w.must(w.client.Do(w.ctx, nil, "balancer-off"))
 	status, err := w.client.Status(w.ctx)
@@ -77,7 +78,7 @@ func (w *ward) doRoutine() {
 	}
 }
 
-func (w *ward) expectNothingRed(since string) {
+func (w *watchedCluster) expectNothingRed(since string) {
 	text := w.ask(w.views()[0], "incident", "--since", since)
 	w.log("%s", text)
 	want := []string{"Rolling restart of 3 quorum members", "Rolling restart of 2 region servers and 1 master"}

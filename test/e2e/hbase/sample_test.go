@@ -23,7 +23,7 @@ const sampled = "orders"
 // accept denials, and stay quiet during routine work. Then they must find a damaged file.
 func TestDoctorReadsASample(t *testing.T) {
 	suite.In(t, suite.Doctor)
-	w := startDefaultWard(t, "", peer.HBaseOptions{Properties: map[string]string{
+	w := startDefaultCluster(t, "", peer.HBaseOptions{Properties: map[string]string{
 		"hbase.quota.enabled": "true", "hbase.quota.refresh.period": "5000", "hfile.index.block.max.size": "1024",
 	}})
 	w.must(w.cluster.AddClass(w.ctx, "testdata/Sampled.java"))
@@ -44,14 +44,14 @@ func TestDoctorReadsASample(t *testing.T) {
 }
 
 // sample runs a command of testdata/Sampled.java, and returns its number, if it has one.
-func (w *ward) sample(command string) (n int) {
+func (w *watchedCluster) sample(command string) (n int) {
 	w.t.Helper()
 	w.must(w.client.Do(w.ctx, &n, strings.Fields("run Sampled "+command)...))
 	return n
 }
 
 // scanned returns the region of each scanner that was opened on a table, as testdata/Export.java has noted them.
-func (w *ward) scanned(table string) (regions []string) {
+func (w *watchedCluster) scanned(table string) (regions []string) {
 	notes, err := os.ReadFile(filepath.Join(w.cluster.Dir, "scanners"))
 	if !errors.Is(err, fs.ErrNotExist) {
 		w.must(err)
@@ -64,7 +64,7 @@ func (w *ward) scanned(table string) (regions []string) {
 	return regions
 }
 
-func (w *ward) fillsNoCache() {
+func (w *watchedCluster) fillsNoCache() {
 	w.sample("evict " + sampled)
 	before := len(w.scanned(sampled))
 	w.must(w.await(2*spare, "a read of each region", func(context.Context) (bool, error) {
@@ -80,7 +80,7 @@ func (w *ward) fillsNoCache() {
 	}
 }
 
-func (w *ward) acceptsDenials() {
+func (w *watchedCluster) acceptsDenials() {
 	const unchecked = "failing reads of table private and 2 more: hquorum's own read got AccessDeniedException"
 	w.must(w.await(2*spare, "three spared tables", func(context.Context) (bool, error) {
 		time.Sleep(2 * time.Second)
@@ -92,7 +92,7 @@ func (w *ward) acceptsDenials() {
 }
 
 // staysQuietAboutReads splits, moves, disables and restarts, with time for the doctor's reads in between.
-func (w *ward) staysQuietAboutReads() {
+func (w *watchedCluster) staysQuietAboutReads() {
 	w.must(w.client.Split(w.ctx, sampled, "0-3"))
 	w.must(w.client.Disable(w.ctx, sampled))
 	time.Sleep(25 * time.Second)
@@ -112,7 +112,7 @@ func (w *ward) staysQuietAboutReads() {
 	w.must(w.cluster.AwaitRecovery(w.ctx, spare))
 	w.awaitHealthy()
 	for _, view := range w.views()[:len(w.members)] {
-		now, resolved := w.problems(view)
+		now, resolved := w.findings(view)
 		all := slices.Concat(now, resolved)
 		if slices.ContainsFunc(all, func(p string) bool { return hasAll(p, "C6") }) {
 			w.t.Errorf("doctor %s: got %q; want no failing reads", view, all)
@@ -125,7 +125,7 @@ func (w *ward) staysQuietAboutReads() {
 	}
 }
 
-func (w *ward) findsEmptiedFile() {
+func (w *watchedCluster) findsEmptiedFile() {
 	region, err := w.client.Locate(w.ctx, sampled, "7-1")
 	w.must(err)
 	files, err := filepath.Glob(filepath.Join(w.cluster.Dir, "root/data/default", sampled, region.Encoded, "f/*"))
@@ -133,5 +133,5 @@ func (w *ward) findsEmptiedFile() {
 		w.t.Fatalf("got the files %q and %v; want one", files, err)
 	}
 	w.must(os.Truncate(files[0], 0))
-	w.expect(time.Now(), 3*time.Minute, "C6 Reads of table "+sampled+" fail", region.Encoded)
+	w.expectFinding(time.Now(), 3*time.Minute, "C6 Reads of table "+sampled+" fail", region.Encoded)
 }

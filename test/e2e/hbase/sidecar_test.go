@@ -37,10 +37,10 @@ listen mesh
 `
 )
 
-// startDefaultWard starts three members with default options on a host, and an HBase without HDFS.
-func startDefaultWard(t *testing.T, host string, options peer.HBaseOptions) *ward {
+// startDefaultCluster starts three members with default options on a host, and an HBase without HDFS.
+func startDefaultCluster(t *testing.T, host string, options peer.HBaseOptions) *watchedCluster {
 	t.Helper()
-	w := &ward{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
+	w := &watchedCluster{scenario: &scenario{t: t, ctx: t.Context(), begun: time.Now()}}
 	w.members = peer.Serve(t, 3, peer.HquorumOptions{Host: host, Admin: true})
 	var addresses []string
 	for _, m := range w.members {
@@ -61,8 +61,8 @@ func startSidecar(t *testing.T, m *lab.Machine) *peer.Process {
 	dir := t.TempDir()
 	config := filepath.Join(dir, "haproxy.cfg")
 	peer.Need(t, os.WriteFile(config, []byte(sidecarConfig), 0o600))
-	if said, err := m.Command("nft", meshRules).CombinedOutput(); err != nil {
-		t.Fatalf("nft: got %v and %s; want the mesh's rules", err, said)
+	if output, err := m.Command("nft", meshRules).CombinedOutput(); err != nil {
+		t.Fatalf("nft: got %v and %s; want the mesh's rules", err, output)
 	}
 	sidecar, err := peer.Start(filepath.Join(dir, "haproxy.log"), m.Command("haproxy", "-db", "-f", config).Args...)
 	peer.Need(t, err)
@@ -70,9 +70,9 @@ func startSidecar(t *testing.T, m *lab.Machine) *peer.Process {
 	return sidecar
 }
 
-// TestSidecarRestart restarts the sidecar of one region server, which must live on. Then it kills another one, whose
-// firewall drops packets to all low ports. That crash must be known at once.
-func TestSidecarRestart(t *testing.T) {
+// TestSidecarRestartIsNoCrash restarts the sidecar of one region server, which must live on. Then it kills another one,
+// whose firewall drops packets to all low ports. That crash must be known at once.
+func TestSidecarRestartIsNoCrash(t *testing.T) {
 	suite.In(t, suite.HBase)
 	network := lab.For(t)
 	meshed, err := network.Add()
@@ -86,7 +86,9 @@ func TestSidecarRestart(t *testing.T) {
 	hosts := filepath.Join(t.TempDir(), "hosts") // so that Java asks no name server
 	peer.Need(t, os.WriteFile(hosts, []byte("127.0.0.1 localhost "+machine+"\n"), 0o644))
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file="+hosts)
-	w := startDefaultWard(t, network.IP, peer.HBaseOptions{Machines: []*lab.Machine{{IP: network.IP}, meshed, walled}})
+	w := startDefaultCluster(t, network.IP, peer.HBaseOptions{
+		Machines: []*lab.Machine{{IP: network.IP}, meshed, walled},
+	})
 	w.run(createTable)
 	w.run(putGetScan)
 	w.expectProxy(meshed, walled)
@@ -100,7 +102,7 @@ func TestSidecarRestart(t *testing.T) {
 	behind, direct := w.cluster.Servers[1], w.cluster.Servers[2]
 	for _, member := range w.members[1:] {
 		w.must(sidecar.Kill())
-		time.Sleep(8 * time.Second) // longer than any verdict takes
+		time.Sleep(8 * time.Second) // longer than crash detection ever takes
 		w.must(member.Kill())       // the server may have to move, and this member forgets what it knew
 		w.must(member.Restart())
 		sidecar, err = sidecar.Again()
@@ -120,16 +122,16 @@ func TestSidecarRestart(t *testing.T) {
 	w.log("the crash was known after %v", time.Since(killed))
 }
 
-// expectProxy waits until each member's doctor says that a proxy answers for one machine, and nothing of the other.
-func (w *ward) expectProxy(meshed, direct *lab.Machine) {
+// expectProxy waits until each member's doctor reports a proxy in front of meshed, and nothing about direct.
+func (w *watchedCluster) expectProxy(meshed, direct *lab.Machine) {
 	w.t.Helper()
 	for _, view := range w.views()[:len(w.members)] {
 		w.must(w.await(spare, "R9", func(context.Context) (bool, error) {
 			time.Sleep(time.Second)
-			said := strings.Join(strings.Fields(w.ask(view, "doctor")), " ")
-			if !hasAll(said, "R9", "a proxy accepts connections to "+meshed.IP+" ") ||
-				strings.Contains(said, "A crash of "+direct.IP+":") {
-				return false, fmt.Errorf("got %s", said)
+			output := strings.Join(strings.Fields(w.ask(view, "doctor")), " ")
+			if !hasAll(output, "R9", "a proxy accepts connections to "+meshed.IP+" ") ||
+				strings.Contains(output, "A crash of "+direct.IP+":") {
+				return false, fmt.Errorf("got %s", output)
 			}
 			return true, nil
 		}))

@@ -21,8 +21,8 @@ import (
 
 const fakeServers, fakeRegions = 1_000, 100_000
 
-// standIns answer as a master of HBase 2.6, which is the first of names, and as its region servers.
-type standIns struct {
+// fakeCluster responds like an HBase 2.6. The first of names is the master, and the others are region servers.
+type fakeCluster struct {
 	names   []payload.ServerName
 	webPort int32
 	// closing makes the next scan close the first region, after it has read it.
@@ -45,25 +45,25 @@ func (e encoded) with(field protowire.Number, value []byte) encoded {
 	return protowire.AppendBytes(protowire.AppendTag(e, field, protowire.BytesType), value)
 }
 
-func startStandIns(b *testing.B) *standIns {
-	f := &standIns{closing: make(chan struct{}), counts: map[string]int{}}
+func startFakeCluster(b *testing.B) *fakeCluster {
+	f := &fakeCluster{closing: make(chan struct{}), counts: map[string]int{}}
 	s := hbaserpc.NewServer(hbaserpc.ServerOptions{MaxConnections: 10 * fakeServers, WriteTimeout: time.Hour})
 	b.Cleanup(s.Close)
 	for _, method := range []string{
 		"getProcedureResult", "GetProcedures", "IsBalancerEnabled", "IsNormalizerEnabled", "IsSplitOrMergeEnabled",
 		"IsSnapshotCleanupEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers", "GetTableDescriptors",
 	} {
-		standIn(f, s, hbaserpc.MasterService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
+		handleCounted(f, s, hbaserpc.MasterService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
 	}
-	standIn(f, s, hbaserpc.MasterService, "GetClusterStatus", f.status)
-	standIn(f, s, hbaserpc.ClientService, "Scan", f.scan)
+	handleCounted(f, s, hbaserpc.MasterService, "GetClusterStatus", f.status)
+	handleCounted(f, s, hbaserpc.ClientService, "Scan", f.scan)
 	for _, method := range []string{"Mutate", "Get"} {
-		standIn(f, s, hbaserpc.ClientService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
+		handleCounted(f, s, hbaserpc.ClientService, method, func(*hbaserpc.Empty) reply { return reply{m: encoded{}} })
 	}
-	standIn(f, s, hbaserpc.ClientService, "Multi", func(in *hbaserpc.MultiRequest) reply {
+	handleCounted(f, s, hbaserpc.ClientService, "Multi", func(in *hbaserpc.MultiRequest) reply {
 		return reply{m: &hbaserpc.MultiResponse{Regions: make([]hbaserpc.RegionActionResult, len(in.Regions))}}
 	})
-	standIn(f, s, hbaserpc.AdminService, "GetSpaceQuotaSnapshots", func(*hbaserpc.Empty) reply {
+	handleCounted(f, s, hbaserpc.AdminService, "GetSpaceQuotaSnapshots", func(*hbaserpc.Empty) reply {
 		return reply{m: encoded{}}
 	})
 	web := httptest.NewServer(f)
@@ -83,7 +83,7 @@ func startStandIns(b *testing.B) *standIns {
 }
 
 // ServeHTTP shows 9 kB of counters, as /jmx does.
-func (f *standIns) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+func (f *fakeCluster) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	f.Lock()
 	f.counts["web-calls"]++
 	f.Unlock()
@@ -92,7 +92,7 @@ func (f *standIns) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 }
 
 // assign gives each server one region of each table, with a name and 24 counters in its load.
-func (f *standIns) assign() {
+func (f *fakeCluster) assign() {
 	f.Lock()
 	defer f.Unlock()
 	loads, keys := make([]encoded, fakeServers), make([]string, fakeServers+1)
@@ -126,11 +126,11 @@ type reply struct {
 	cells []hbaserpc.Cell
 }
 
-// standIn answers a method, and counts the calls and the bytes of the answers.
-func standIn[T any, In interface {
+// handleCounted registers a handler for a method that counts the calls and the bytes of the responses.
+func handleCounted[T any, In interface {
 	*T
 	hbaserpc.Message
-}](f *standIns, s *hbaserpc.Server, service hbaserpc.Service, method string, answer func(In) reply) {
+}](f *fakeCluster, s *hbaserpc.Server, service hbaserpc.Service, method string, answer func(In) reply) {
 	hbaserpc.Handle(s, service, method,
 		func(_ context.Context, _ *hbaserpc.Call, in In) (hbaserpc.Message, []hbaserpc.Cell, error) {
 			f.Lock()
@@ -151,14 +151,14 @@ func standIn[T any, In interface {
 		})
 }
 
-func (f *standIns) takeCounts() (counts map[string]int) {
+func (f *fakeCluster) takeCounts() (counts map[string]int) {
 	f.Lock()
 	defer f.Unlock()
 	counts, f.counts = f.counts, map[string]int{}
 	return counts
 }
 
-func (f *standIns) status(in *hbaserpc.GetClusterStatusRequest) reply {
+func (f *fakeCluster) status(in *hbaserpc.GetClusterStatusRequest) reply {
 	if slices.Equal(in.Options, []hbaserpc.StatusOption{hbaserpc.StatusTasks}) {
 		return reply{m: f.loads}
 	}
@@ -166,7 +166,7 @@ func (f *standIns) status(in *hbaserpc.GetClusterStatusRequest) reply {
 	return reply{m: &hbaserpc.GetClusterStatusResponse{Status: status}}
 }
 
-func (f *standIns) scan(in *hbaserpc.ScanRequest) reply {
+func (f *fakeCluster) scan(in *hbaserpc.ScanRequest) reply {
 	if in.Scan != nil && (len(in.Scan.Columns) == 0 || string(in.Scan.Columns[0].Family) != "info") {
 		return reply{m: encoded{}}
 	} else if in.Scan != nil {

@@ -38,12 +38,12 @@ func (q *three) killed(what string, victim interface {
 		return err
 	}
 	if err := q.resumed(q.load); err != nil {
-		return errors.Join(fmt.Errorf("after %s came back: %w", what, err), q.unharmed()) // which says more
+		return errors.Join(fmt.Errorf("after %s came back: %w", what, err), q.checkUnharmed()) // which says more
 	}
 	if err := q.report(what); err != nil {
 		return err
 	}
-	return q.unharmed()
+	return q.checkUnharmed()
 }
 
 // killShim kills one hquorum for longer than a session lasts. In the end all sessions have moved: each is at a server
@@ -56,7 +56,7 @@ func (q *three) killShim(i int) error {
 	q.cut += connections
 	what := fmt.Sprintf("hquorum %d of 3, %d connections", i+1, connections)
 	return q.killed(what, q.Servers[i], shimAway, func() error {
-		return q.nobodyLeft(q.Servers[(i+1)%len(q.Servers)])
+		return q.checkNoDepartures(q.Servers[(i+1)%len(q.Servers)])
 	})
 }
 
@@ -107,11 +107,11 @@ func (q *three) settle() error {
 		return fmt.Errorf("the hquorums that were killed had %d connections: fewer than HBase has servers", q.cut)
 	}
 	for _, h := range q.Servers {
-		if err := q.nobodyLeft(h); err != nil {
+		if err := q.checkNoDepartures(h); err != nil {
 			return err
 		}
 	}
-	return q.unharmed()
+	return q.checkUnharmed()
 }
 
 // whoLeft shows that the view of who left, empty until now, does name those who leave.
@@ -119,7 +119,7 @@ func (q *three) whoLeft() error {
 	servers := append(slices.Clone(q.before.RegionServers), q.before.Backups...)
 	servers = append(servers, q.before.Active)
 	return q.await(spare, "every server of HBase among those that left", func(context.Context) (bool, error) {
-		left, err := q.leavers(q.Servers[0])
+		left, err := q.departedServers(q.Servers[0])
 		if err != nil {
 			return false, err
 		}

@@ -10,9 +10,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestOverThree runs HBase under load on three members, and on three servers over three etcds. It kills each process in
-// turn, the leader of the etcds last. No server of HBase may notice more than a lost connection.
-func TestOverThree(t *testing.T) {
+// TestHBaseSurvivesEachKillInAQuorumOfThree runs HBase under load on three members, and on three servers with an
+// external etcd cluster of three. It kills each process in turn, etcd's leader last. No HBase server may notice more
+// than a lost connection.
+func TestHBaseSurvivesEachKillInAQuorumOfThree(t *testing.T) {
 	suite.In(t, suite.HBase)
 	for _, kind := range []peer.QuorumKind{peer.KindCluster, peer.KindEtcd} {
 		t.Run(string(kind), func(t *testing.T) { killEach(t, kind) })
@@ -45,14 +46,14 @@ func killEach(t *testing.T, kind peer.QuorumKind) {
 type three struct {
 	*busy
 	*peer.Group
-	cut int // connections that were cut with the shims
+	cut int // connections that were cut by killing hquorum servers
 }
 
 func (q *three) step(name string, do func(*three) error) step {
 	return step{name, func(*scenario) error { return do(q) }}
 }
 
-// shareChecks waits until each hquorum shows what one of them has heard from the master.
+// shareChecks waits until every hquorum server shows the master as ready, although only one of them calls it.
 func (q *three) shareChecks() error {
 	for _, h := range q.Servers {
 		err := q.await(spare, "the master's answer", func(ctx context.Context) (bool, error) {

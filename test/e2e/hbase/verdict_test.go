@@ -19,9 +19,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestWrongVerdict makes hquorum wrongly declare a region server on HDFS crashed while a client writes to it. The
-// server keeps accepting puts, and learns only later that it was declared dead. No acknowledged row may be lost.
-func TestWrongVerdict(t *testing.T) {
+// TestWrongVerdictLosesNoRow makes hquorum wrongly declare a region server on HDFS crashed while a client writes to it.
+// The server keeps accepting puts, and learns only later that it was declared dead. No acknowledged row may be lost.
+func TestWrongVerdictLosesNoRow(t *testing.T) {
 	suite.In(t, suite.HBase)
 	// The recovery of a lease interrupts the WAL's writer, which can ruin a replica. So one DataNode is not enough.
 	here := &lab.Machine{IP: "127.0.0.1"}
@@ -36,13 +36,14 @@ func TestWrongVerdict(t *testing.T) {
 		Version: peer.HBase26, Masters: 1, RegionServers: 1,
 		SessionTimeout: usualTimeout, Properties: properties,
 	})
-	for _, step := range []step{masterHears, createTable, wrongVerdict} {
+	for _, step := range []step{masterReturnsLastReport, createTable, wrongVerdict} {
 		s.run(step)
 	}
 }
 
-// masterHears makes crash detection's call to a real master.
-var masterHears = step{"the master tells when a region server has reported", func(s *scenario) error {
+// masterReturnsLastReport checks, against a real master, the call with which crash detection asks for the time of a
+// region server's last report.
+var masterReturnsLastReport = step{"the master tells when a region server has reported", func(s *scenario) error {
 	status, err := s.client.Status(s.ctx)
 	if err != nil {
 		return err
@@ -91,7 +92,7 @@ var wrongVerdict = step{"a sidecar restarts under load", func(s *scenario) error
 		return err
 	}
 
-	err = s.mistake(name, func() { _, _ = toPort.Close(), toQuorum.Close() }) // an error does not matter
+	err = s.provokeWrongVerdict(name, func() { _, _ = toPort.Close(), toQuorum.Close() }) // an error does not matter
 	if err != nil {
 		return err
 	}
@@ -105,9 +106,9 @@ var wrongVerdict = step{"a sidecar restarts under load", func(s *scenario) error
 	return s.noRowLost(name)
 }}
 
-// mistake cuts a region server off, and waits until hquorum has ended its session. Meanwhile it pauses the master,
-// which would otherwise tell hquorum that the server still reports.
-func (s *scenario) mistake(name string, cut func()) error {
+// provokeWrongVerdict cuts a region server off, and waits until hquorum has ended its session. Meanwhile it pauses the
+// master, from which hquorum would otherwise learn that the server still reports.
+func (s *scenario) provokeWrongVerdict(name string, cut func()) error {
 	alive, quorum := s.cluster.Alive(), peer.Client(s.t, s.quorum.Addr(), usualTimeout)
 	master := alive[slices.IndexFunc(alive, func(m *peer.HBaseServer) bool { return m.Role == peer.Master })]
 	err := master.Signal(syscall.SIGSTOP)

@@ -111,8 +111,8 @@ func (tb *table) step(verb string, rows ...string) {
 	if err != nil || !slices.EqualFunc(all, tb.regions, same) {
 		tb.t.Fatalf("Regions() = %d regions, %v; want %+v", len(all), err, tb.regions)
 	}
-	if said := tb.doctor(); strings.Contains(said, holeRule) {
-		tb.t.Fatalf("the doctor says\n%s\nwant no hole", said)
+	if output := tb.doctor(); strings.Contains(output, holeRule) {
+		tb.t.Fatalf("the doctor says\n%s\nwant no hole", output)
 	}
 }
 
@@ -137,7 +137,8 @@ func (tb *table) compareRows() {
 	}
 }
 
-// locations returns Java's regions for rows. Java locates no row in a disabled table, so its list stands in there.
+// locations returns the regions that Java's client finds for rows. It locates no row in a disabled table, so there the
+// regions come from its list of all regions.
 func (tb *table) locations(rows []string) (regions []peer.Region) {
 	enabled, err := tb.java.IsEnabled(tb.t.Context(), tb.name.Qualifier)
 	peer.Need(tb.t, err)
@@ -199,8 +200,8 @@ func (tb *table) damage() {
 	if _, err := tb.uncached.Locate(tb.t.Context(), tb.name, tb.bytes("68")); !errors.Is(err, locate.ErrNoRegion) {
 		tb.t.Errorf("Locate() in a hole = %v; want ErrNoRegion", err)
 	}
-	if said := tb.doctor(); !strings.Contains(said, holeRule) {
-		tb.t.Errorf("the doctor says\n%s\nwant %s", said, holeRule)
+	if output := tb.doctor(); !strings.Contains(output, holeRule) {
+		tb.t.Errorf("the doctor says\n%s\nwant %s", output, holeRule)
 	}
 }
 

@@ -1,3 +1,4 @@
-// Package locate tests that look-ups fail at once, and say why, when hquorum has lost its etcd. Package views compares
-// them with those of HBase's own client.
+// Package locate tests region look-ups end to end. They must agree with HBase's Java client while tables are reshaped,
+// keep working during faults, and fail at once with a reason when hquorum has lost its etcd. The package also checks
+// that hbasetest behaves like a real HBase.
 package locate

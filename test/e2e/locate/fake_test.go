@@ -40,8 +40,8 @@ func TestFakeAgreesWithHBase(t *testing.T) {
 	}
 }
 
-// steered is an HBase with two region servers.
-type steered interface {
+// controlledHBase is an HBase with two region servers that a test can control: either hbasetest or a real one.
+type controlledHBase interface {
 	Quorum() []string
 	Master() payload.ServerName
 	RegionServers() []payload.ServerName
@@ -54,7 +54,7 @@ type steered interface {
 }
 
 // watchSteps returns what a program has seen after each step.
-func watchSteps(t *testing.T, hbase steered) []string {
+func watchSteps(t *testing.T, hbase controlledHBase) []string {
 	servers := hbase.RegionServers()
 	hbase.CreateTable("orders")
 	hbase.Move("hbase:meta", "", servers[0])
@@ -62,56 +62,56 @@ func watchSteps(t *testing.T, hbase steered) []string {
 	p := startProgram(t, hbase)
 
 	p.await("the verdict", lookout.Healthy, p.verdict)
-	p.note("liveness", []string{p.event(), p.event()})
-	p.note("the dashboard has the region", strings.Contains(p.page("/table?name=orders"), p.locate("a").Encoded))
-	p.note("a candidate without a parent stays out", errors.Is(p.campaign(""), election.ErrHBase))
-	p.note("a candidate waits", errors.Is(p.campaign("/hbase"), context.DeadlineExceeded))
+	p.record("liveness", []string{p.event(), p.event()})
+	p.record("the dashboard has the region", strings.Contains(p.page("/table?name=orders"), p.locate("a").Encoded))
+	p.record("a candidate without a parent stays out", errors.Is(p.campaign(""), election.ErrHBase))
+	p.record("a candidate waits", errors.Is(p.campaign("/hbase"), context.DeadlineExceeded))
 
 	whole := p.locate("a")
 	hbase.Split("orders", "k")
 	p.await("after a split", "[,k) rs0 live OPEN; [k,) rs0 live OPEN; ", p.regions)
-	p.note("the parent region", p.get(whole))
+	p.record("the parent region", p.get(whole))
 
 	second := p.locate("m")
 	hbase.Move("orders", "m", servers[1])
 	p.await("after a move", "[,k) rs0 live OPEN; [k,) rs1 live OPEN; ", p.regions)
-	p.note("the old place", p.get(second))
+	p.record("the old place", p.get(second))
 
 	second = p.locate("m")
 	resume := hbase.Pause(servers[1])
-	p.note("a paused server", p.get(second))
-	p.note("during the pause", p.regions())
+	p.record("a paused server", p.get(second))
+	p.record("during the pause", p.regions())
 	resume()
 	p.await("after the pause", "served", func() any { return p.get(second) })
 
 	hbase.Crash(servers[1])
-	p.note("a crashed server", p.get(second))
+	p.record("a crashed server", p.get(second))
 	p.await("after a crash", "[,k) rs0 live OPEN; [k,) rs0 live OPEN; ", p.regions)
-	p.note("liveness", p.event())
+	p.record("liveness", p.event())
 
 	next := hbase.FailOver()
 	p.names[next] = "m1"
 	p.await("after a failover", "m1 with 0 backups", p.masters)
-	p.note("departures", p.departures())
-	p.note("at the end", p.regions())
-	return p.seen
+	p.record("departures", p.departures())
+	p.record("at the end", p.regions())
+	return p.observations
 }
 
 // program uses the public packages, and knows only the quorum's address.
 type program struct {
-	t       *testing.T
-	servers []string
-	names   map[payload.ServerName]string
-	locator *locate.Locator
-	rpc     *hbaserpc.Client
-	lookout *lookout.Lookout
-	watcher *liveness.Watcher
-	seen    []string
+	t            *testing.T
+	servers      []string
+	names        map[payload.ServerName]string
+	locator      *locate.Locator
+	rpc          *hbaserpc.Client
+	lookout      *lookout.Lookout
+	watcher      *liveness.Watcher
+	observations []string
 }
 
 var orders = payload.TableName{Qualifier: "orders"}
 
-func startProgram(t *testing.T, hbase steered) *program {
+func startProgram(t *testing.T, hbase controlledHBase) *program {
 	servers := hbase.RegionServers()
 	p := &program{
 		t: t, servers: hbase.Quorum(), rpc: hbaserpc.NewClient(hbaserpc.Options{}),
@@ -132,9 +132,9 @@ func startProgram(t *testing.T, hbase steered) *program {
 	return p
 }
 
-func (p *program) note(what string, value any) {
-	p.seen = append(p.seen, fmt.Sprint(what, ": ", value))
-	p.t.Log(p.seen[len(p.seen)-1])
+func (p *program) record(what string, value any) {
+	p.observations = append(p.observations, fmt.Sprint(what, ": ", value))
+	p.t.Log(p.observations[len(p.observations)-1])
 }
 
 func (p *program) await(what string, want any, get func() any) {
@@ -147,7 +147,7 @@ func (p *program) await(what string, want any, get func() any) {
 		}
 		return last == want
 	})
-	p.note(what, last)
+	p.record(what, last)
 }
 
 func (p *program) verdict() any {
@@ -185,7 +185,7 @@ func (p *program) regions() any {
 	return text.String()
 }
 
-// get reads a row at a place, and says how that went.
+// get reads a row at a location, and returns a word for the outcome.
 func (p *program) get(at locate.Location) string {
 	ctx, cancel := context.WithTimeout(p.t.Context(), 5*time.Second)
 	defer cancel()
@@ -238,7 +238,7 @@ func (p *program) masters() any {
 	return fmt.Sprintf("%s with %d backups", p.names[now.Masters.Active.Server], len(now.Masters.Backups))
 }
 
-// departures lists those of the cluster's own servers.
+// departures lists the departures of the cluster's own servers.
 func (p *program) departures() (all []string) {
 	now, err := p.lookout.Model().Snapshot("/hbase")
 	peer.Need(p.t, err)
@@ -250,7 +250,7 @@ func (p *program) departures() (all []string) {
 	return all
 }
 
-// realHBase steers Java's servers as hbasetest.Cluster does its own.
+// realHBase implements controlledHBase with real HBase processes.
 type realHBase struct {
 	*cluster
 	t *testing.T

@@ -22,16 +22,17 @@ import (
 )
 
 const (
-	// longestWait is what a look-up of a row on a healthy server may take.
+	// longestWait is how long a look-up of a row on a healthy server may take.
 	longestWait = 250 * time.Millisecond
-	// troubleTime outlasts a locator's TTL and its timeout.
-	troubleTime = 18 * time.Second
+	// faultDuration outlasts a locator's TTL and its timeout.
+	faultDuration = 18 * time.Second
 )
 
 var routed = payload.TableName{Qualifier: "routed"}
 
-// TestRouter reads rows through a locator with default options, while everything but their server goes wrong.
-func TestRouter(t *testing.T) {
+// TestRouterKeepsReadingDuringFaults reads rows through a locator with default options, while everything except the
+// rows' own region server fails.
+func TestRouterKeepsReadingDuringFaults(t *testing.T) {
 	suite.In(t, suite.Lookups)
 	c, ctx := startCluster(t, peer.HBase26), t.Context()
 	locator, err := locate.New(locate.Options{Servers: []string{c.servers}})
@@ -41,35 +42,35 @@ func TestRouter(t *testing.T) {
 	t.Cleanup(r.rpc.Close)
 	tb := c.table(t, routed.Qualifier)
 	tb.run("create", "67", "6e") // at g and n
-	victim := tb.arrange()
+	victim := tb.placeRegions()
 	r.await("a", "h", "k", "p")
 
 	long, err := c.uncached.Locate(ctx, routed, bytes.Repeat([]byte("h"), 32767))
 	if err != nil || string(long.Start) != "g" {
 		t.Errorf("Locate() of the longest row = %+v, %v; want the region at g", long.Region, err)
 	}
-	r.through("a pause of meta's server", true, func() {
+	r.readDuring("a pause of meta's server", true, func() {
 		peer.Need(t, victim.Signal(syscall.SIGSTOP))
-		time.Sleep(troubleTime)
+		time.Sleep(faultDuration)
 		r.wantStale(locate.ErrMeta)
 		peer.Need(t, victim.Signal(syscall.SIGCONT))
 	})
-	r.through("a lost quorum", true, func() {
+	r.readDuring("a lost quorum", true, func() {
 		peer.Need(t, errors.Join(c.members[0].Kill(), c.members[1].Kill()))
 		poll.Until(t, time.Minute, "the survivor to send its clients away", func() bool {
 			_, err := locator.Fresh(ctx, routed, []byte("a"))
 			return errors.Is(err, locate.ErrQuorum)
 		})
-		time.Sleep(troubleTime)
+		time.Sleep(faultDuration)
 		r.wantStale(locate.ErrQuorum)
 		peer.Need(t, errors.Join(c.members[0].Launch(), c.members[1].Launch()))
 	})
-	r.through("a crash of meta's server", true, func() { peer.Need(t, victim.Kill()) })
-	r.through("a split", false, func() { tb.run("split", "6a") })
+	r.readDuring("a crash of meta's server", true, func() { peer.Need(t, victim.Kill()) })
+	r.readDuring("a split", false, func() { tb.run("split", "6a") })
 }
 
-// arrange puts hbase:meta and the last region on one server, which it returns, and the other regions on another.
-func (tb *table) arrange() *peer.HBaseServer {
+// placeRegions puts hbase:meta and the last region on one server, which it returns, and the other regions on another.
+func (tb *table) placeRegions() *peer.HBaseServer {
 	ctx := tb.t.Context()
 	meta, err := tb.uncached.Locate(ctx, locate.MetaTable, nil)
 	peer.Need(tb.t, err)
@@ -93,10 +94,10 @@ type router struct {
 	rpc     *hbaserpc.Client
 }
 
-// outcome is how one read went.
+// outcome is the result of one read.
 type outcome struct {
-	wait           time.Duration // the longest look-up
-	locating, read error
+	wait               time.Duration // the longest look-up
+	locateErr, readErr error
 }
 
 func (r *router) read(row string) (o outcome) {
@@ -108,17 +109,17 @@ func (r *router) read(row string) (o outcome) {
 		began := time.Now()
 		at, err := find(ctx, routed, []byte(row))
 		o.wait = max(o.wait, time.Since(began))
-		if o.locating, o.read = err, err; err != nil {
+		if o.locateErr, o.readErr = err, err; err != nil {
 			break
 		}
-		if o.read = at.Err(); o.read != nil {
+		if o.readErr = at.Err(); o.readErr != nil {
 			break
 		}
 		get := &hbaserpc.GetRequest{Region: hbaserpc.RegionSpecifier{Name: at.Name},
 			Get: hbaserpc.Get{Row: []byte(row)}}
 		var answer hbaserpc.GetResponse
-		_, o.read = r.rpc.Call(ctx, at.Server.Address(), hbaserpc.ClientService, "Get", get, nil, &answer)
-		if !hbaserpc.Elsewhere(o.read) {
+		_, o.readErr = r.rpc.Call(ctx, at.Server.Address(), hbaserpc.ClientService, "Get", get, nil, &answer)
+		if !hbaserpc.Elsewhere(o.readErr) {
 			break
 		}
 	}
@@ -133,14 +134,14 @@ func (r *router) await(rows ...string) {
 			if _, err := r.locator.Fresh(r.t.Context(), routed, []byte(row)); err != nil {
 				return err
 			}
-			return r.read(row).read
+			return r.read(row).readErr
 		})
 	}
 }
 
-// through reads the rows of the healthy server during a trouble, and until all is well again. Unless steady is set,
-// the region of h and k closes meanwhile, so that only their look-ups must succeed.
-func (r *router) through(name string, steady bool, trouble func()) {
+// readDuring reads the rows of the healthy server during a fault, and until the cluster has recovered. Unless
+// regionStaysOpen is set, the region of the rows h and k closes meanwhile, so for them only the look-ups must succeed.
+func (r *router) readDuring(name string, regionStaysOpen bool, fault func()) {
 	ctx, stop := context.WithCancel(r.t.Context())
 	var readers sync.WaitGroup
 	defer readers.Wait()
@@ -151,11 +152,13 @@ func (r *router) through(name string, steady bool, trouble func()) {
 			var worst outcome
 			for ; timeouts.Sleep(ctx, 20*time.Millisecond) == nil; reads++ {
 				o := r.read(row)
-				worst = outcome{max(worst.wait, o.wait), cmp.Or(worst.locating, o.locating), cmp.Or(worst.read, o.read)}
+				worst = outcome{
+					max(worst.wait, o.wait), cmp.Or(worst.locateErr, o.locateErr), cmp.Or(worst.readErr, o.readErr),
+				}
 			}
 			got := fmt.Sprintf("%s, row %s: %d reads, longest look-up %v, first errors %v and %v",
-				name, row, reads, worst.wait, worst.locating, worst.read)
-			failed := worst.locating != nil || worst.read != nil && (steady || row == "a")
+				name, row, reads, worst.wait, worst.locateErr, worst.readErr)
+			failed := worst.locateErr != nil || worst.readErr != nil && (regionStaysOpen || row == "a")
 			if reads == 0 || failed || worst.wait > longestWait {
 				r.t.Errorf("%s; want no failure, and no look-up over %v", got, longestWait)
 			} else {
@@ -163,15 +166,15 @@ func (r *router) through(name string, steady bool, trouble func()) {
 			}
 		})
 	}
-	trouble()
+	fault()
 	r.await("p", "a", "h", "k")
 }
 
-// wantStale checks that the trouble is real: Locate tells its answer's age, and Fresh fails.
+// wantStale checks that the fault has taken effect: Locate returns a stale location with its age, and Fresh fails.
 func (r *router) wantStale(why error) {
 	r.t.Helper()
 	at, err := r.locator.Locate(r.t.Context(), routed, []byte("a"))
-	if age := time.Since(at.Read); err != nil || !at.Stale || age < troubleTime/2 {
+	if age := time.Since(at.Read); err != nil || !at.Stale || age < faultDuration/2 {
 		r.t.Errorf("Locate() = %+v, %v; want a stale place from before the trouble", at, err)
 	}
 	if _, err := r.locator.Fresh(r.t.Context(), routed, []byte("a")); !errors.Is(err, why) {

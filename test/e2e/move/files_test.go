@@ -12,35 +12,35 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestFiles imports a ZooKeeper data directory into hquorum and exports it again. Every znode must
+// TestFilesKeepZnodesAndSessions imports a ZooKeeper data directory into hquorum and exports it again. Every znode must
 // be the same after each step, and a client must keep its session in both directions.
-func TestFiles(t *testing.T) {
+func TestFilesKeepZnodesAndSessions(t *testing.T) {
 	suite.In(t, suite.Move)
 	// The low snapCount makes ZooKeeper write snapshots during the test.
 	q := start(t, build(t), map[string]string{"zookeeper.snapCount": "150"})
 	client := connect(t, q.addr, former.Session{Timeout: timeout}, 0)
-	furnish(t, client, "/first")
+	createSampleZnodes(t, client, "/first")
 	churn(t, q.addr, 1)
-	before, seen := tree(t, q.addr)
-	q.there(t)
-	got, _ := tree(t, q.addr)
-	same(t, got, before)
+	before, seen := readTree(t, q.addr)
+	q.moveToHquorum(t)
+	got, _ := readTree(t, q.addr)
+	expectSameTree(t, got, before)
 	client = connect(t, q.addr, client.Session, seen)
 	if _, err := client.Do(wire.Op{Code: wire.SetData, Path: "/first/rs/a,16020,1", Data: []byte("moved"), Version: 0}); err != nil {
 		t.Error(err)
 	}
 
-	furnish(t, client, "/second")
+	createSampleZnodes(t, client, "/second")
 	churn(t, q.addr, 2)
-	before, seen = tree(t, q.addr)
-	q.back(t)
-	got, _ = tree(t, q.addr)
-	same(t, got, before)
+	before, seen = readTree(t, q.addr)
+	q.moveBack(t)
+	got, _ = readTree(t, q.addr)
+	expectSameTree(t, got, before)
 	client = connect(t, q.addr, client.Session, seen)
 	if _, err := client.Do(wire.Op{Code: wire.CloseSession}); err != nil {
 		t.Error(err)
 	}
-	if now, _ := tree(t, q.addr); now["/first/rs/a,16020,1"].Path != "" || now["/second/rs/a,16020,1"].Path != "" {
+	if now, _ := readTree(t, q.addr); now["/first/rs/a,16020,1"].Path != "" || now["/second/rs/a,16020,1"].Path != "" {
 		t.Error("ephemeral znodes outlive their session, which moved twice")
 	}
 }
@@ -57,13 +57,13 @@ func TestFilesOfOtherSettings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			q := start(t, binary, properties)
 			client := connect(t, q.addr, former.Session{Timeout: timeout}, 0)
-			furnish(t, client, "/first")
+			createSampleZnodes(t, client, "/first")
 			if err := q.zookeeper.Restart(); err != nil { // a restart writes a snapshot
 				t.Fatal(err)
 			}
 			client = connect(t, q.addr, client.Session, 0)
-			furnish(t, client, "/second")
-			before, _ := tree(t, q.addr)
+			createSampleZnodes(t, client, "/second")
+			before, _ := readTree(t, q.addr)
 			if err := q.zookeeper.Kill(); err != nil {
 				t.Fatal(err)
 			}
@@ -74,10 +74,10 @@ func TestFilesOfOtherSettings(t *testing.T) {
 				t.Fatal(err)
 			}
 			connect(t, q.addr, client.Session, 0)
-			after, _ := tree(t, q.addr)
+			after, _ := readTree(t, q.addr)
 			delete(before, string(znode.Config)) // it names the ensemble
 			delete(after, string(znode.Config))
-			same(t, after, before)
+			expectSameTree(t, after, before)
 		})
 	}
 }
@@ -104,8 +104,8 @@ func start(t *testing.T, binary string, properties map[string]string) *quorum {
 	return &quorum{addr: zookeeper.Addr(), binary: binary, zookeeper: zookeeper}
 }
 
-// there moves the quorum to hquorum.
-func (q *quorum) there(t *testing.T) {
+// moveToHquorum moves the quorum to hquorum.
+func (q *quorum) moveToHquorum(t *testing.T) {
 	t.Helper()
 	dir := filepath.Join(filepath.Dir(q.zookeeper.Dir), "hquorum")
 	if err := q.zookeeper.Kill(); err != nil {
@@ -122,8 +122,8 @@ func (q *quorum) there(t *testing.T) {
 	q.hquorum = server
 }
 
-// back moves the quorum back to the same ZooKeeper.
-func (q *quorum) back(t *testing.T) {
+// moveBack moves the quorum back to the same ZooKeeper.
+func (q *quorum) moveBack(t *testing.T) {
 	t.Helper()
 	if err := q.hquorum.Stop(); err != nil {
 		t.Fatal(err)

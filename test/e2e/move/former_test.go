@@ -12,9 +12,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestRunsAgain restarts two ZooKeeper servers after a move, where clients can find them. hquorum's
-// log must report them, and so must `hquorum status` until they stop.
-func TestRunsAgain(t *testing.T) {
+// TestRestartedZooKeepersAreReported restarts two ZooKeeper servers after a move, where clients can find them.
+// hquorum's log must report them, and so must `hquorum status` until they stop.
+func TestRestartedZooKeepersAreReported(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	m := join(t, z)
@@ -29,8 +29,8 @@ func TestRunsAgain(t *testing.T) {
 		return string(out)
 	}
 	const named = "runs again at 127.0.0.1"
-	if said := status(); strings.Contains(said, named) {
-		t.Errorf("none runs: %s", said)
+	if output := status(); strings.Contains(output, named) {
+		t.Errorf("none runs: %s", output)
 	}
 	var starting errgroup.Group
 	for _, s := range z.servers[1:] { // hquorum is at the address of the first one

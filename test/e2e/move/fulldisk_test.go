@@ -45,7 +45,8 @@ func TestLeaveFullDisk(t *testing.T) {
 	peer.Own(t, m)
 	client := peer.Client(t, m.Addr(), timeout*time.Millisecond)
 	for i := range 8 {
-		if _, err := client.Create(fmt.Sprintf("/large%d", i), make([]byte, largest), 0, zk.WorldACL(zk.PermAll)); err != nil {
+		_, err := client.Create(fmt.Sprintf("/large%d", i), make([]byte, maxZnodeSize), 0, zk.WorldACL(zk.PermAll))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -77,13 +78,13 @@ func TestLeaveFullDisk(t *testing.T) {
 
 	for {
 		before := names(t, files)
-		said, err := leaveAndFill(t, m, dir, disk)
+		output, err := leaveAndFill(t, m, dir, disk)
 		if err == nil { // it finished before the disk was full
 			run(t, m.Binary(), "stay", "--data-dir", m.DataDir())
 			continue
 		}
-		if !strings.Contains(said, "clients are served again") || !strings.Contains(said, "no space left") {
-			t.Errorf("on a disk that fills up: %s", said)
+		if !strings.Contains(output, "clients are served again") || !strings.Contains(output, "no space left") {
+			t.Errorf("on a disk that fills up: %s", output)
 		}
 		unchanged(before)
 		break
@@ -93,7 +94,7 @@ func TestLeaveFullDisk(t *testing.T) {
 
 // leaveAndFill runs `hquorum leave`, fills the disk once the server has disconnected its clients,
 // and frees it afterwards.
-func leaveAndFill(t *testing.T, m *peer.Hquorum, dir string, disk *peer.SmallDisk) (said string, err error) {
+func leaveAndFill(t *testing.T, m *peer.Hquorum, dir string, disk *peer.SmallDisk) (output string, err error) {
 	t.Helper()
 	leave := exec.CommandContext(t.Context(), m.Binary(), "leave", "--data-dir", m.DataDir(), dir)
 	out, err := leave.StderrPipe()

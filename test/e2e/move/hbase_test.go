@@ -13,9 +13,9 @@ import (
 
 var release = flag.String("hbase", string(peer.HBase26), "the HBase that TestHBase takes")
 
-// TestHBase moves the ensemble of a running, replicating HBase to hquorum and back under a load of
-// puts. No HBase process may exit, no put may fail, and the master must still create tables.
-func TestHBase(t *testing.T) {
+// TestHBaseSurvivesAMoveThereAndBack moves the ensemble of a running, replicating HBase to hquorum and back under a
+// load of puts. No HBase process may exit, no put may fail, and the master must still create tables.
+func TestHBaseSurvivesAMoveThereAndBack(t *testing.T) {
 	suite.In(t, suite.Move)
 	const table, family, column = "orders", "cf", "cf:a"
 	z := startEnsemble(t)
@@ -47,11 +47,11 @@ func TestHBase(t *testing.T) {
 	}
 	m := join(t, z)
 	warned := false
-	say := func(line string) {
+	logLine := func(line string) {
 		t.Log(line)
 		warned = warned || strings.Contains(line, "replication peers (dr)")
 	}
-	if err := m.Move(ctx, z.servers, say); err != nil {
+	if err := m.Move(ctx, z.servers, logLine); err != nil {
 		t.Fatal(err)
 	}
 	if !warned {
@@ -61,7 +61,7 @@ func TestHBase(t *testing.T) {
 		t.Errorf("on hquorum: %v", err)
 	}
 	began := time.Now()
-	if err := m.Leave(ctx, z.servers, say); err != nil {
+	if err := m.Leave(ctx, z.servers, logLine); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the way back took %.1f s", time.Since(began).Seconds())

@@ -14,7 +14,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// incident returns what hquorum incident says at a server that serves, in one line.
+// incident returns the output of `hquorum incident` as one line. The server must be serving clients.
 func incident(t *testing.T, m *peer.Hquorum) string {
 	t.Helper()
 	client := peer.Client(t, m.Addr(), timeout*time.Millisecond)
@@ -37,8 +37,8 @@ func incident(t *testing.T, m *peer.Hquorum) string {
 
 var movedPattern = regexp.MustCompile(`The quorum moved from ZooKeeper to hquorum, and clients waited (.+?) for it`)
 
-// tellsTheMove checks that hquorum incident reports the move, and no outage. The move was ordered at began.
-func tellsTheMove(t *testing.T, m *peer.Hquorum, began time.Time) {
+// expectMoveInIncident checks that hquorum incident reports the move, and no outage. The move was ordered at began.
+func expectMoveInIncident(t *testing.T, m *peer.Hquorum, began time.Time) {
 	t.Helper()
 	limit, got := time.Since(began), incident(t, m)
 	found := movedPattern.FindStringSubmatch(got)

@@ -16,9 +16,9 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestLeave moves to hquorum and back while things go wrong: the operator names another ZooKeeper's
-// files, the directory is not writable, the operator cancels, and hquorum is restarted after it has left.
-func TestLeave(t *testing.T) {
+// TestLeaveSurvivesMistakesAndRestarts moves to hquorum and back while things go wrong: the operator names another
+// ZooKeeper's files, the directory is not writable, the operator cancels, and hquorum is restarted after it has left.
+func TestLeaveSurvivesMistakesAndRestarts(t *testing.T) {
 	suite.In(t, suite.Move, suite.Sample)
 	server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 		Dir: peer.Folder(t), SuperDigest: former.SuperDigest,
@@ -31,7 +31,7 @@ func TestLeave(t *testing.T) {
 	z := &zookeepers{servers: []*peer.ZooKeeper{server}}
 	data := filepath.Join(server.Dir, "data")
 	first := connect(t, server.Addr(), former.Session{Timeout: timeout}, 0)
-	furnish(t, first, "/first")
+	createSampleZnodes(t, first, "/first")
 	if _, err := first.Do(wire.Op{Code: wire.CloseSession}); err != nil {
 		t.Fatal(err)
 	}
@@ -48,16 +48,16 @@ func TestLeave(t *testing.T) {
 	if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}
-	run(t, m.Binary(), "stay", "--data-dir", m.DataDir()) // the way back stays open for the young session
+	run(t, m.Binary(), "stay", "--data-dir", m.DataDir()) // a new session must still be able to move back
 	refuses("clients are served as before", "leave", "--data-dir", m.DataDir(), filepath.Join(server.Dir, "zoo.cfg"))
-	young := connect(t, server.Addr(), former.Session{Timeout: timeout}, 0)
+	newClient := connect(t, server.Addr(), former.Session{Timeout: timeout}, 0)
 
 	run(t, m.Binary(), "leave", "--data-dir", m.DataDir(), data)
 	run(t, m.Binary(), "stay", "--data-dir", m.DataDir())
 	poll.Until(t, time.Minute, "clients to be served again", func() bool {
-		c, err := former.Connect(server.Addr(), young.Session, 0)
+		c, err := former.Connect(server.Addr(), newClient.Session, 0)
 		if err == nil {
-			young = c
+			newClient = c
 		}
 		return err == nil
 	})
@@ -70,7 +70,7 @@ func TestLeave(t *testing.T) {
 	if err := m.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	var log logged
+	var log syncBuffer
 	again := exec.CommandContext(t.Context(), m.Binary(), "serve", "--data-dir", m.DataDir(),
 		"--zk", server.Addr(), "--zk-data-dir", data, "--listen", server.Addr())
 	again.Stderr = &log
@@ -84,25 +84,25 @@ func TestLeave(t *testing.T) {
 	if err := server.Restart(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []*former.Client{young, last} {
+	for _, c := range []*former.Client{newClient, last} {
 		connect(t, server.Addr(), c.Session, 0)
 	}
 }
 
-// logged collects a process's output.
-type logged struct {
+// syncBuffer collects a process's output.
+type syncBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
 // Write implements io.Writer.
-func (l *logged) Write(b []byte) (int, error) {
+func (l *syncBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
-func (l *logged) has(text string) bool {
+func (l *syncBuffer) has(text string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Contains(l.text.String(), text)

@@ -16,23 +16,23 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestLive moves an ensemble to hquorum and back as an operator does, with `hquorum join`, `move`
+// TestLiveMoveKeepsSessions moves an ensemble to hquorum and back as an operator does, with `hquorum join`, `move`
 // and `leave`. Clients keep their sessions, including one that was opened on hquorum.
-func TestLive(t *testing.T) {
+func TestLiveMoveKeepsSessions(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
 	user := connect(t, z.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
-	furnish(t, user, "/first")
+	createSampleZnodes(t, user, "/first")
 	server := regionServer(t, z)
 	m := join(t, z, "--super-digest", former.SuperDigest)
 	run(t, m.Binary(), "tree", "--admin", "http://"+m.AdminAddr(), "/first")
 	churn(t, z.servers[1].Addr(), 1)
 	run(t, m.Binary(), "move", "--data-dir", m.DataDir(), "--dry-run")
-	before, last := tree(t, z.servers[0].Addr())
-	var told []string
+	before, last := readTree(t, z.servers[0].Addr())
+	var lines []string
 	err := m.Move(t.Context(), z.servers, func(line string) {
 		t.Log(line)
-		if told = append(told, line); strings.Contains(line, "has taken over") {
+		if lines = append(lines, line); strings.Contains(line, "has taken over") {
 			user = connect(t, z.servers[0].Addr(), user.Session, last)
 		}
 	})
@@ -40,14 +40,14 @@ func TestLive(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"b,16020,2: back", "2 of 2 clients are back"} {
-		if !slices.ContainsFunc(told, func(line string) bool { return strings.Contains(line, want) }) {
+		if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, want) }) {
 			t.Errorf("it does not say %q", want)
 		}
 	}
-	got, _ := tree(t, z.servers[0].Addr())
+	got, _ := readTree(t, z.servers[0].Addr())
 	delete(before, string(znode.Config)) // it names the ensemble
 	delete(got, string(znode.Config))
-	same(t, got, before)
+	expectSameTree(t, got, before)
 	if _, err := server.Set("/first/rs/b,16020,2", []byte("moved"), 0); err != nil {
 		t.Errorf("a client that came back by itself: %v", err)
 	}
@@ -55,25 +55,27 @@ func TestLive(t *testing.T) {
 		t.Error(err)
 	}
 
-	young := connect(t, z.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
-	furnish(t, young, "/second")
-	before, last = tree(t, z.servers[0].Addr())
+	newClient := connect(t, z.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
+	createSampleZnodes(t, newClient, "/second")
+	before, last = readTree(t, z.servers[0].Addr())
 	if err := m.Leave(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}
-	got, _ = tree(t, z.servers[1].Addr())
+	got, _ = readTree(t, z.servers[1].Addr())
 	delete(before, string(znode.Config))
 	delete(got, string(znode.Config))
-	same(t, got, before)
+	expectSameTree(t, got, before)
 	if _, err := server.Set("/first/rs/b,16020,2", []byte("back"), 1); err != nil {
 		t.Errorf("a client that came back by itself: %v", err)
 	}
-	for _, c := range []*former.Client{user, young} {
+	for _, c := range []*former.Client{user, newClient} {
 		if _, err := connect(t, z.servers[2].Addr(), c.Session, last).Do(wire.Op{Code: wire.CloseSession}); err != nil {
 			t.Error(err)
 		}
 	}
-	if now, _ := tree(t, z.servers[0].Addr()); now["/first/rs/a,16020,1"].Path != "" || now["/second/rs/a,16020,1"].Path != "" || now["/first/rs/b,16020,2"].Path == "" {
+	if now, _ := readTree(t, z.servers[0].Addr()); now["/first/rs/a,16020,1"].Path != "" ||
+		now["/second/rs/a,16020,1"].Path != "" ||
+		now["/first/rs/b,16020,2"].Path == "" {
 		t.Error("ephemeral znodes did not go with their sessions, or went with others")
 	}
 }

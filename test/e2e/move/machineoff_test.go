@@ -28,7 +28,8 @@ func TestMachineIsOff(t *testing.T) {
 	}
 
 	err := m.Command(t.Context(), "move", "--data-dir", m.DataDir())
-	if said := fmt.Sprint(err); !strings.Contains(said, "add --stopped") || strings.Contains(said, "stop the ZooKeepers") {
+	output := fmt.Sprint(err)
+	if !strings.Contains(output, "add --stopped") || strings.Contains(output, "stop the ZooKeepers") {
 		t.Errorf("hquorum move: %v; want it to ask for --stopped, and for no step that it cannot finish", err)
 	}
 
@@ -52,7 +53,7 @@ func TestMachineIsOff(t *testing.T) {
 // followerElsewhere returns a follower that is not at hquorum's address, and the other servers.
 func followerElsewhere(t *testing.T, z *zookeepers) (follower *peer.ZooKeeper, others []*peer.ZooKeeper) {
 	t.Helper()
-	leader := leads(t, z)
+	leader := findLeader(t, z)
 	for i, s := range z.servers {
 		if i > 0 && s != leader && follower == nil {
 			follower = s

@@ -13,9 +13,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestOldObserver moves a ZooKeeper 3.4 ensemble that has an observer. The move must not wait for
+// TestOldObserverDoesNotDelayTheMove moves a ZooKeeper 3.4 ensemble that has an observer. The move must not wait for
 // the observer, which has no vote and keeps looking for a leader.
-func TestOldObserver(t *testing.T) {
+func TestOldObserverDoesNotDelayTheMove(t *testing.T) {
 	suite.In(t, suite.Move)
 	ports := [2]int{}
 	for i := range ports {
@@ -41,7 +41,7 @@ func TestOldObserver(t *testing.T) {
 	peer.Own(t, observer)
 	voters := z.servers
 	z.servers = slices.Concat(voters, []*peer.ZooKeeper{observer})
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z)
 		if err := m.Move(t.Context(), voters, func(line string) {
 			t.Log(line)
@@ -55,14 +55,14 @@ func TestOldObserver(t *testing.T) {
 	})
 }
 
-// TestReconfig removes a server from the ensemble while hquorum follows it and clients write. That
-// server keeps running for a while, and the others form a majority without it.
-func TestReconfig(t *testing.T) {
+// TestReconfigIsFollowedBeforeTheMove removes a server from the ensemble while hquorum follows it and clients write.
+// That server keeps running for a while, and the others form a majority without it.
+func TestReconfigIsFollowedBeforeTheMove(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{
 		Config: map[string]string{"reconfigEnabled": "true"}, Properties: map[string]string{"zookeeper.skipACL": "yes"},
 	})
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z)
 		out, others := followerElsewhere(t, z)
 		var id string
@@ -74,7 +74,7 @@ func TestReconfig(t *testing.T) {
 		if _, err := peer.Client(t, others[0].Addr(), timeout*time.Millisecond).IncrementalReconfig(nil, []string{id}, -1); err != nil {
 			t.Fatal(err)
 		}
-		poll.Until(t, time.Minute, "hquorum to follow the new ensemble", func() bool { return ready(t, m) })
+		poll.Until(t, time.Minute, "hquorum to follow the new ensemble", func() bool { return readyToMove(t, m) })
 		if err := out.Kill(); err != nil { // as an operator would
 			t.Fatal(err)
 		}

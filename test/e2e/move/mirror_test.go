@@ -26,13 +26,13 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestMirror copies an ensemble that is in use, restarts the copy, and lets it replace the
+// TestMirrorKeepsZnodesAndSessions copies an ensemble that is in use, restarts the copy, and lets it replace the
 // ensemble. All znodes must be there, and a client must keep its session.
-func TestMirror(t *testing.T) {
+func TestMirrorKeepsZnodesAndSessions(t *testing.T) {
 	suite.In(t, suite.Move)
 	e := startEnsemble(t)
 	user := connect(t, e.servers[0].Addr(), former.Session{Timeout: timeout}, 0)
-	furnish(t, user, "/first")
+	createSampleZnodes(t, user, "/first")
 	churned := make(chan struct{})
 	go func() {
 		defer close(churned)
@@ -47,16 +47,16 @@ func TestMirror(t *testing.T) {
 	}
 	c := follow(t, st, e, turn)
 	<-churned
-	_, last := tree(t, e.servers[0].Addr())
-	c.reach(t, last)
+	_, last := readTree(t, e.servers[0].Addr())
+	c.awaitZxid(t, last)
 	c.stop(t)
 	churn(t, e.servers[1].Addr(), 3) // while the copy is stopped
 	c = follow(t, st, e, turn)
 	if _, err := user.Do(wire.Op{Code: wire.SetData, Path: "/first/rs/a,16020,1", Data: []byte("late"), Version: -1}); err != nil {
 		t.Fatal(err)
 	}
-	before, last := tree(t, e.servers[0].Addr())
-	c.reach(t, last)
+	before, last := readTree(t, e.servers[0].Addr())
+	c.awaitZxid(t, last)
 	if err := c.server.Health(); err == nil {
 		t.Error("a copy is served")
 	}
@@ -65,7 +65,7 @@ func TestMirror(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c.end(t)
+	c.stopMirror(t)
 	l, err := net.Listen("tcp", e.servers[0].Addr())
 	if err != nil {
 		t.Fatal(err)
@@ -77,15 +77,15 @@ func TestMirror(t *testing.T) {
 	released := time.Now()
 	poll.UntilNil(t, 10*time.Second, "the server to be healthy", c.server.Health)
 	t.Logf("it serves %v after it was released", time.Since(released))
-	got, _ := tree(t, l.Addr().String())
+	got, _ := readTree(t, l.Addr().String())
 	delete(before, string(znode.Config)) // it names the ensemble
 	delete(got, string(znode.Config))
-	same(t, got, before)
+	expectSameTree(t, got, before)
 	user = connect(t, l.Addr().String(), user.Session, last)
 	if _, err := user.Do(wire.Op{Code: wire.CloseSession}); err != nil {
 		t.Error(err)
 	}
-	if now, _ := tree(t, l.Addr().String()); now["/first/rs/a,16020,1"].Path != "" {
+	if now, _ := readTree(t, l.Addr().String()); now["/first/rs/a,16020,1"].Path != "" {
 		t.Error("an ephemeral znode outlives its session, which has moved")
 	}
 }
@@ -152,8 +152,8 @@ func follow(t *testing.T, st store.Store, e *zookeepers, turn *mirror.Turn) *mir
 	return c
 }
 
-// reach waits until the copy has all changes up to zxid.
-func (c *mirrored) reach(t *testing.T, zxid int64) {
+// awaitZxid waits until the copy has all changes up to zxid.
+func (c *mirrored) awaitZxid(t *testing.T, zxid int64) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); int64(c.server.Zxid()) < zxid; time.Sleep(time.Millisecond) {
 		select {
@@ -170,8 +170,8 @@ func (c *mirrored) reach(t *testing.T, zxid int64) {
 	}
 }
 
-// end stops the mirror.
-func (c *mirrored) end(t *testing.T) {
+// stopMirror stops the mirror.
+func (c *mirrored) stopMirror(t *testing.T) {
 	t.Helper()
 	c.cancel()
 	if err := <-c.done; !errors.Is(err, context.Canceled) {
@@ -182,7 +182,7 @@ func (c *mirrored) end(t *testing.T) {
 // stop stops the mirror and the server.
 func (c *mirrored) stop(t *testing.T) {
 	t.Helper()
-	c.end(t)
+	c.stopMirror(t)
 	if err := c.server.Close(); err != nil {
 		t.Error(err)
 	}

@@ -12,15 +12,15 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestObserver joins an ensemble that is in use, and follows it across the death of its leader.
+// TestObserverMatchesEveryDigest joins an ensemble that is in use, and follows it across the death of its leader.
 // Every digest that ZooKeeper sends must match the copy.
-func TestObserver(t *testing.T) {
+func TestObserverMatchesEveryDigest(t *testing.T) {
 	suite.In(t, suite.Move)
 	e := startEnsemble(t)
 	servers := e.servers
 	client := connect(t, servers[0].Addr(), former.Session{Timeout: timeout}, 0)
-	furnish(t, client, "/first")
-	c := &copied{Ensemble: e.Ensemble}
+	createSampleZnodes(t, client, "/first")
+	c := &observerCopy{Ensemble: e.Ensemble}
 
 	churned := make(chan struct{})
 	go func() {
@@ -62,7 +62,7 @@ func TestObserver(t *testing.T) {
 			}
 		}
 		churn(t, z.Addr(), 9)
-		want, last := tree(t, z.Addr())
+		want, last := readTree(t, z.Addr())
 		for int64(c.tree.Zxid) < last {
 			c.follow(t, 1)
 		}
@@ -76,8 +76,8 @@ func TestObserver(t *testing.T) {
 	}
 }
 
-// copied is a tree that follows the ensemble's.
-type copied struct {
+// observerCopy is a tree that follows the ensemble's.
+type observerCopy struct {
 	*observer.Observer
 	*ensemble.Ensemble
 	tree     *datatree.Tree
@@ -104,7 +104,7 @@ func receive(o *observer.Observer, to chan<- received) {
 	}
 }
 
-func (c *copied) join(t *testing.T) {
+func (c *observerCopy) join(t *testing.T) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		last := znode.Zxid(0)
@@ -131,7 +131,7 @@ func (c *copied) join(t *testing.T) {
 }
 
 // follow applies the given number of transactions.
-func (c *copied) follow(t *testing.T, transactions int) {
+func (c *observerCopy) follow(t *testing.T, transactions int) {
 	t.Helper()
 	for range transactions {
 		next := <-c.received

@@ -19,10 +19,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestLeaderStandsStill pauses the leader while a move is waiting. The followers elect a new leader
+// TestPausedLeaderLosesNoWrite pauses the leader while a move is waiting. The followers elect a new leader
 // and acknowledge a write that hquorum has not seen, and are then stopped as the move asks. hquorum
 // must not take over without that write, and must take over once it has the logs of a majority.
-func TestLeaderStandsStill(t *testing.T) {
+func TestPausedLeaderLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{TickTime: time.Second, Config: map[string]string{"syncLimit": "3"}})
 	m := join(t, z)
@@ -30,15 +30,15 @@ func TestLeaderStandsStill(t *testing.T) {
 	if err := moving.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	if said := moving.failure(t); !strings.Contains(said, "nothing has changed") {
-		t.Errorf("Ctrl-C: %s", said)
+	if output := moving.failure(t); !strings.Contains(output, "nothing has changed") {
+		t.Errorf("Ctrl-C: %s", output)
 	}
-	poll.Until(t, time.Minute, "the move to be given up", func() bool { return ready(t, m) })
+	poll.Until(t, time.Minute, "the move to be given up", func() bool { return readyToMove(t, m) })
 
 	moving = beginMove(t, m)
 	var others []*peer.ZooKeeper
 	var addresses []string
-	leader := leads(t, z)
+	leader := findLeader(t, z)
 	if err := leader.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -61,8 +61,8 @@ func TestLeaderStandsStill(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if said := moving.failure(t); !strings.Contains(said, "may have acknowledged changes that the copy lacks") {
-		t.Errorf("it should say what may be missing: %s", said)
+	if output := moving.failure(t); !strings.Contains(output, "may have acknowledged changes that the copy lacks") {
+		t.Errorf("it should say what may be missing: %s", output)
 	}
 	if err := leader.Kill(); err != nil {
 		t.Fatal(err)
@@ -86,8 +86,8 @@ func TestLeaderStandsStill(t *testing.T) {
 func TestLeaderStepsDown(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
-	counted(t, z, func([]*counter) {
-		m, leader := join(t, z), leads(t, z)
+	withCounters(t, z, func([]*counter) {
+		m, leader := join(t, z), findLeader(t, z)
 		var once sync.Once
 		refused := false
 		err := m.Move(t.Context(), z.servers, func(line string) {
@@ -105,7 +105,7 @@ func TestLeaderStepsDown(t *testing.T) {
 
 // pauseWhileLeading pauses m, and resumes it in the background as soon as leader has begun a new election.
 //
-// The answer to srvr changes too early: a leader that is stepping down still answers its observers for a moment, and
+// It watches the log, because srvr changes too early: a leader that steps down still answers its observers briefly, and
 // such an answer proves that the copy is complete.
 func pauseWhileLeading(t *testing.T, m *peer.Hquorum, leader *peer.ZooKeeper) {
 	elections := func() int {
@@ -124,15 +124,15 @@ func pauseWhileLeading(t *testing.T, m *peer.Hquorum, leader *peer.ZooKeeper) {
 	}()
 }
 
-// leads returns the ensemble's leader.
-func leads(t *testing.T, z *zookeepers) *peer.ZooKeeper {
+// findLeader returns the ensemble's leader.
+func findLeader(t *testing.T, z *zookeepers) *peer.ZooKeeper {
 	t.Helper()
 	for _, s := range z.servers {
-		said, err := peer.FourLetters(s.Addr(), "srvr")
+		output, err := peer.FourLetters(s.Addr(), "srvr")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(said, "Mode: leader") {
+		if strings.Contains(output, "Mode: leader") {
 			return s
 		}
 	}
@@ -140,21 +140,22 @@ func leads(t *testing.T, z *zookeepers) *peer.ZooKeeper {
 	return nil
 }
 
-// moving is an `hquorum move` that waits for the ZooKeepers to stop.
-type moving struct {
+// moveCommand is an `hquorum move` that waits for the ZooKeepers to stop.
+type moveCommand struct {
 	cmd    *exec.Cmd
 	lines  *bufio.Scanner
-	failed strings.Builder
+	stderr strings.Builder
 }
 
-func beginMove(t *testing.T, m *peer.Hquorum, args ...string) *moving {
+func beginMove(t *testing.T, m *peer.Hquorum, args ...string) *moveCommand {
 	t.Helper()
-	w := &moving{cmd: exec.CommandContext(t.Context(), m.Binary(), append([]string{"move", "--data-dir", m.DataDir()}, args...)...)}
+	w := &moveCommand{cmd: exec.CommandContext(t.Context(), m.Binary(),
+		append([]string{"move", "--data-dir", m.DataDir()}, args...)...)}
 	out, err := w.cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.cmd.Stderr = &w.failed
+	w.cmd.Stderr = &w.stderr
 	if err := w.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -164,12 +165,12 @@ func beginMove(t *testing.T, m *peer.Hquorum, args ...string) *moving {
 			return w
 		}
 	}
-	t.Fatalf("the move was not begun: %v: %s", w.cmd.Wait(), &w.failed)
+	t.Fatalf("the move was not begun: %v: %s", w.cmd.Wait(), &w.stderr)
 	return nil
 }
 
 // failure waits for the move to fail, and returns its error output.
-func (w *moving) failure(t *testing.T) string {
+func (w *moveCommand) failure(t *testing.T) string {
 	t.Helper()
 	for w.lines.Scan() {
 		t.Log(w.lines.Text())
@@ -177,6 +178,6 @@ func (w *moving) failure(t *testing.T) string {
 	if err := w.cmd.Wait(); err == nil {
 		t.Fatal("hquorum has taken over")
 	}
-	t.Log(&w.failed)
-	return w.failed.String()
+	t.Log(&w.stderr)
+	return w.stderr.String()
 }

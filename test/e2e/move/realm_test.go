@@ -18,9 +18,9 @@ const ownRealm, staffRealm = "CORP.TEST", "STAFF.TEST"
 type realm struct {
 	*peer.KDC
 	t *testing.T
-	// service is the name of the quorum's servers.
+	// service is the Kerberos principal of the quorum's servers.
 	service string
-	keys    map[string][]kerberostest.Key // all that each name has had, with their true versions
+	keys    map[string][]kerberostest.Key // all keys of each principal, with their true versions
 }
 
 func must(t *testing.T, err error) {
@@ -45,7 +45,7 @@ func (r *realm) keytab(name string) string {
 	return filepath.Join(r.Dir, strings.ReplaceAll(name, "/", "_")+".keytab")
 }
 
-// newKey gives a name a new key in the KDC alone.
+// newKey gives a principal a new key in the KDC, without updating its keytab.
 func (r *realm) newKey(name string) kerberostest.Key {
 	version, command := len(r.keys[name])+1, "cpw"
 	if version == 1 {
@@ -58,7 +58,7 @@ func (r *realm) newKey(name string) kerberostest.Key {
 	return key
 }
 
-// regenerate gives a name a new key, and returns a keytab that has only that one, with the number 0.
+// regenerate gives a principal a new key, and returns a keytab that holds only that key, with key version number 0.
 func (r *realm) regenerate(name string) string {
 	key := kerberostest.Key{Password: r.newKey(name).Password}
 	kerberostest.WriteKeytab(r.t, r.keytab(name), name+"@"+ownRealm, key)
@@ -81,7 +81,7 @@ func (r *realm) startEnsemble() *zookeepers {
 	}})
 }
 
-// join starts three servers that copy z: members, unless there is an etcd.
+// join starts three servers that copy z. They use the given external etcd, or else form an embedded cluster.
 func (r *realm) join(z *zookeepers, etcd ...string) []*peer.Hquorum {
 	start := peer.StartHquorumCluster
 	if len(etcd) > 0 {
@@ -99,8 +99,8 @@ func (r *realm) join(z *zookeepers, etcd ...string) []*peer.Hquorum {
 	return members
 }
 
-// says waits until a command that asks a member prints all texts.
-func says(t *testing.T, m *peer.Hquorum, command string, texts ...string) {
+// awaitOutput waits until a command that asks a member prints all texts.
+func awaitOutput(t *testing.T, m *peer.Hquorum, command string, texts ...string) {
 	t.Helper()
 	began := time.Now()
 	peer.Prints(t, 2*time.Minute, m.Binary(), []string{command, "--admin", m.AdminAddr()}, texts...)

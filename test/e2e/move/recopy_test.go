@@ -12,19 +12,19 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestCopiedAgain makes three hquorum servers on one etcd copy a ZooKeeper's tree again, in two
+// TestSecondCopyLosesNothing makes three hquorum servers on one etcd copy a ZooKeeper's tree again, in two
 // cases: when all of them were away for longer than the leader keeps its changes, and after a move
 // back to ZooKeeper. One server copies, and all carry on. The moves that follow lose nothing.
-func TestCopiedAgain(t *testing.T) {
+func TestSecondCopyLosesNothing(t *testing.T) {
 	suite.In(t, suite.Move)
-	say := func(line string) { t.Log(line) }
-	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: say})
+	logLine := func(line string) { t.Log(line) }
+	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: logLine})
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer.Own(t, etcd)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{Version: peer.OldZooKeeper})
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		all := joinAll(t, z, etcd)
 		for _, m := range all {
 			if err := m.Signal(syscall.SIGSTOP); err != nil {
@@ -32,18 +32,20 @@ func TestCopiedAgain(t *testing.T) {
 			}
 		}
 		killLeader(t, z) // otherwise the changes would wait in the open connection
-		poll.Until(t, time.Minute, "the ZooKeepers to serve", func() bool { return serves(z.servers[0].Addr()) == nil })
+		poll.Until(t, time.Minute, "the ZooKeepers to serve", func() bool {
+			return checkServes(z.servers[0].Addr()) == nil
+		})
 		churn(t, z.servers[0].Addr(), 1)
 		for _, m := range all {
 			if err := m.Signal(syscall.SIGCONT); err != nil {
 				t.Fatal(err)
 			}
 		}
-		moveAnew(t, z, all)
-		if err := all[0].Leave(t.Context(), z.servers, say, all[1:]...); err != nil {
+		moveAfterRecopy(t, z, all)
+		if err := all[0].Leave(t.Context(), z.servers, logLine, all[1:]...); err != nil {
 			t.Fatal(err)
 		}
-		moveAnew(t, z, joinAll(t, z, etcd))
+		moveAfterRecopy(t, z, joinAll(t, z, etcd))
 	})
 }
 
@@ -62,8 +64,8 @@ func joinAll(t *testing.T, z *zookeepers, etcd *peer.Etcd) []*peer.Hquorum {
 	return all
 }
 
-// moveAnew waits until one server has copied the tree again, and runs the move on a server that has not.
-func moveAnew(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
+// moveAfterRecopy waits until one server has copied the tree again, and runs the move on a server that has not.
+func moveAfterRecopy(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 	t.Helper()
 	var mover *peer.Hquorum
 	poll.Until(t, time.Minute, "the copy to be made again", func() bool {
@@ -80,7 +82,7 @@ func moveAnew(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 	if mover == nil {
 		t.Fatal("each of them has copied the tree")
 	}
-	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, mover) })
+	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return readyToMove(t, mover) })
 	if err := mover.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 		t.Fatal(err)
 	}
@@ -89,14 +91,14 @@ func moveAnew(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 		if !m.Alive() {
 			t.Errorf("%s has ended", m.Addr())
 		}
-		if err := serves(m.Addr()); err != nil {
+		if err := checkServes(m.Addr()); err != nil {
 			t.Errorf("%s: %v", m.Addr(), err)
 		}
 	}
 }
 
-// serves opens and closes a session.
-func serves(addr string) error {
+// checkServes opens and closes a session.
+func checkServes(addr string) error {
 	c, err := former.Connect(addr, former.Session{Timeout: timeout}, 0)
 	if err != nil {
 		return err

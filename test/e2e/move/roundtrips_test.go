@@ -20,23 +20,23 @@ import (
 
 var rounds = flag.Int("rounds", 2, "how often TestAgain moves there and back")
 
-// TestAgain moves to hquorum and back while clients write all the time, and kills a process at each
+// TestAgainAndAgainLosesNoWrite moves to hquorum and back while clients write all the time, and kills a process at each
 // step: the ensemble's leader, hquorum while it copies, and hquorum after it has taken over. Every
 // other round kills all ZooKeeper servers and hquorum at once, before the move.
-func TestAgain(t *testing.T) {
+func TestAgainAndAgainLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
-	counted(t, z, func(clients []*counter) {
+	withCounters(t, z, func(clients []*counter) {
 		for round := range *rounds {
-			there(t, z, clients, round)
+			roundTrip(t, z, clients, round)
 		}
 	})
 }
 
-// there moves to hquorum and back once.
-func there(t *testing.T, z *zookeepers, clients []*counter, round int) {
+// roundTrip moves to hquorum and back once.
+func roundTrip(t *testing.T, z *zookeepers, clients []*counter, round int) {
 	t.Helper()
-	say := func(line string) { t.Log(line) }
+	logLine := func(line string) { t.Log(line) }
 	late := fmt.Sprintf("/late-%d", round)
 	exists, _, event, err := clients[0].conn.ExistsW(late)
 	if err != nil || exists {
@@ -47,7 +47,7 @@ func there(t *testing.T, z *zookeepers, clients []*counter, round int) {
 	if err := m.Restart(); err != nil {
 		t.Fatalf("hquorum join after kill -9: %v", err)
 	}
-	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, m) })
+	poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return readyToMove(t, m) })
 	var logs []string
 	if round%2 == 1 {
 		for _, s := range z.servers {
@@ -60,7 +60,7 @@ func there(t *testing.T, z *zookeepers, clients []*counter, round int) {
 			t.Fatalf("hquorum join without its ZooKeeper: %v", err)
 		}
 	}
-	if err := m.Move(t.Context(), z.servers, say, logs...); err != nil {
+	if err := m.Move(t.Context(), z.servers, logLine, logs...); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.Restart(); err != nil {
@@ -74,14 +74,14 @@ func there(t *testing.T, z *zookeepers, clients []*counter, round int) {
 	case <-time.After(timeout * time.Millisecond):
 		t.Errorf("round %d: a watch that was set at the ZooKeeper does not fire at hquorum", round)
 	}
-	if err := m.Leave(t.Context(), z.servers, say); err != nil {
+	if err := m.Leave(t.Context(), z.servers, logLine); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// counted calls do while clients count. No acknowledged write may be lost or applied twice, and no
-// client's session may end.
-func counted(t *testing.T, z *zookeepers, do func([]*counter)) {
+// withCounters calls do while four clients keep incrementing counters. No acknowledged write may be lost or applied
+// twice, and no client's session may end.
+func withCounters(t *testing.T, z *zookeepers, do func([]*counter)) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var counting sync.WaitGroup
@@ -95,7 +95,7 @@ func counted(t *testing.T, z *zookeepers, do func([]*counter)) {
 	cancel()
 	counting.Wait()
 	for _, c := range clients {
-		c.judge(t)
+		c.verify(t)
 	}
 }
 
@@ -116,20 +116,20 @@ func killLeader(t *testing.T, z *zookeepers) {
 	}
 }
 
-// ready reports whether a move could begin.
-func ready(t *testing.T, m *peer.Hquorum) bool {
+// readyToMove reports whether a move could begin.
+func readyToMove(t *testing.T, m *peer.Hquorum) bool {
 	t.Helper()
 	return m.Command(t.Context(), "move", "--data-dir", m.DataDir(), "--dry-run") == nil
 }
 
-// counter is a client that counts in one znode and holds an ephemeral znode.
+// counter is a client that increments a number in one znode, and holds an ephemeral znode.
 type counter struct {
-	conn       *zk.Conn
-	path, lock string
-	session    int64
-	count      int   // the last acknowledged value
-	mzxid      int64 // the zxid of that write
-	doubts     int   // writes with an unknown outcome
+	conn          *zk.Conn
+	path, lock    string
+	session       int64
+	count         int   // the last acknowledged value
+	mzxid         int64 // the zxid of that write
+	unknownWrites int   // writes with an unknown outcome
 }
 
 func newCounter(t *testing.T, z *zookeepers, i int) *counter {
@@ -151,18 +151,18 @@ func newCounter(t *testing.T, z *zookeepers, i int) *counter {
 	return c
 }
 
-// run counts until ctx ends.
+// run increments the number until ctx ends.
 func (c *counter) run(ctx context.Context, t *testing.T) {
 	for ctx.Err() == nil {
 		stat, err := c.conn.Set(c.path, []byte(strconv.Itoa(c.count+1)), int32(c.count))
 		switch {
 		case err == nil:
-			c.counted(t, c.count+1, stat)
+			c.recordWrite(t, c.count+1, stat)
 		case errors.Is(err, zk.ErrSessionExpired):
 			t.Errorf("%s: the session has ended", c.path)
 			return
 		default: // the write may have been applied
-			c.doubts++
+			c.unknownWrites++
 			time.Sleep(10 * time.Millisecond)
 			data, stat, err := c.conn.Get(c.path)
 			if err != nil {
@@ -174,14 +174,14 @@ func (c *counter) run(ctx context.Context, t *testing.T) {
 				return
 			}
 			if n > c.count {
-				c.counted(t, n, stat)
+				c.recordWrite(t, n, stat)
 			}
 		}
 	}
 }
 
-// counted checks and records a write that is known to have been applied.
-func (c *counter) counted(t *testing.T, n int, stat *zk.Stat) {
+// recordWrite checks and records a write that is known to have been applied.
+func (c *counter) recordWrite(t *testing.T, n int, stat *zk.Stat) {
 	if int(stat.Version) != n || stat.Mzxid <= c.mzxid {
 		t.Errorf("%s: version %d and zxid 0x%x for the change %d, after 0x%x",
 			c.path, stat.Version, stat.Mzxid, n, c.mzxid)
@@ -189,8 +189,8 @@ func (c *counter) counted(t *testing.T, n int, stat *zk.Stat) {
 	c.count, c.mzxid = n, stat.Mzxid
 }
 
-// judge checks at the end that the count, the ephemeral znode and the session are intact.
-func (c *counter) judge(t *testing.T) {
+// verify checks at the end that the count, the ephemeral znode and the session are intact.
+func (c *counter) verify(t *testing.T) {
 	t.Helper()
 	data, _, err := c.conn.Get(c.path)
 	if err != nil || string(data) != strconv.Itoa(c.count) || c.count < 100 {
@@ -200,5 +200,5 @@ func (c *counter) judge(t *testing.T) {
 	if err != nil || stat.EphemeralOwner != c.session || c.conn.SessionID() != c.session {
 		t.Errorf("%s: %+v, %v; the session was %x, and is %x", c.lock, stat, err, c.session, c.conn.SessionID())
 	}
-	t.Logf("%s: %d writes, %d of them in doubt", c.path, c.count, c.doubts)
+	t.Logf("%s: %d writes, %d of them in doubt", c.path, c.count, c.unknownWrites)
 }

@@ -44,8 +44,9 @@ func (r *realm) startHBase(z *zookeepers) *peer.HBase {
 	return h
 }
 
-// TestKerberizedHBase takes a secure HBase, whose keys have the number 0, from three ZooKeepers to three members. Then
-// it rotates all keytabs, and restarts a region server. No put may fail, and each verdict must be true.
+// TestKerberizedHBase moves a secure HBase, whose keytabs have key version number 0, from three ZooKeeper servers to
+// three members. Then it rotates all keytabs, and restarts a region server. No put may fail, and each verdict must be
+// correct.
 func TestKerberizedHBase(t *testing.T) {
 	suite.In(t, suite.Move)
 	ctx, r := t.Context(), startRealm(t)
@@ -64,12 +65,12 @@ func TestKerberizedHBase(t *testing.T) {
 	const healthy = "HEALTHY: 2 region servers up"
 	fromOutside(healthy)
 
-	said := ""
-	must(t, members[0].Move(ctx, z.servers, func(line string) { t.Log(line); said += line }))
-	if strings.Count(said, "accepts the KDC's tickets") < 3 || !strings.Contains(said, "the active master") {
+	output := ""
+	must(t, members[0].Move(ctx, z.servers, func(line string) { t.Log(line); output += line }))
+	if strings.Count(output, "accepts the KDC's tickets") < 3 || !strings.Contains(output, "the active master") {
 		t.Error("got the output above; want three good keytabs, and the master back")
 	}
-	says(t, members[1], "status", healthy)
+	awaitOutput(t, members[1], "status", healthy)
 
 	r.regenerate(r.service)
 	r.regenerate("doctor")
@@ -81,10 +82,10 @@ func TestKerberizedHBase(t *testing.T) {
 		must(t, err)
 	}
 	_ = h.Servers[2].Terminate(2 * time.Minute) // Java exits with 143
-	says(t, members[1], "status", "1 of 2 region servers up")
+	awaitOutput(t, members[1], "status", "1 of 2 region servers up")
 	restart(h.Servers[2])
-	says(t, members[2], "status", healthy)
-	says(t, members[2], "doctor", "No problems found")
+	awaitOutput(t, members[2], "status", healthy)
+	awaitOutput(t, members[2], "doctor", "No problems found")
 	load, err := driver.StopLoad(ctx)
 	must(t, err)
 	lost, err := driver.Verify(ctx, "orders", "cf:a")
@@ -102,7 +103,7 @@ func TestKerberizedHBase(t *testing.T) {
 		restart(s)
 	}
 	fromOutside(healthy)
-	says(t, members[0], "status", healthy)
+	awaitOutput(t, members[0], "status", healthy)
 
 	// The members restart with a wrong key, and lock HBase out.
 	kerberostest.WriteKeytab(t, r.keytab(r.service), r.service+"@"+ownRealm, kerberostest.Key{Password: "wrong"})
@@ -111,7 +112,7 @@ func TestKerberizedHBase(t *testing.T) {
 			must(t, step(m))
 		}
 	}
-	says(t, members[1], "doctor", "CRITICAL Z3 hquorum refused", "no other key fits", "so: M2", "so: R13")
+	awaitOutput(t, members[1], "doctor", "CRITICAL Z3 hquorum refused", "no other key fits", "so: M2", "so: R13")
 }
 
 // connect opens a session that logs in with a keytab.
@@ -154,7 +155,7 @@ func refusedLogins(t *testing.T, etcd ...string) {
 	r.connect(z.addresses()[2], r.regenerate("bob"))
 	members := r.join(z, etcd...)
 	m := members[0]
-	says(t, m, "doctor", "WARNING Q22", "doctor.keytab: no such file")
+	awaitOutput(t, m, "doctor", "WARNING Q22", "doctor.keytab: no such file")
 	r.regenerate("doctor")
 	rehearse := func(texts ...string) {
 		t.Helper()
@@ -166,16 +167,16 @@ func refusedLogins(t *testing.T, etcd ...string) {
 	rehearse("accepts the KDC's tickets", `'RULE:[1:$1@$0](.*@STAFF\.TEST)s/@.*//`, "this was a dry run")
 
 	must(t, r.Kill())
-	said := ""
-	err = m.Move(ctx, z.servers, func(line string) { t.Log(line); said += line })
+	output := ""
+	err = m.Move(ctx, z.servers, func(line string) { t.Log(line); output += line })
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 2 {
 		t.Errorf("the move ended with %v; want the exit code 2", err)
 	}
 	const reason = `no rule of auth_to_local matches "ann@STAFF.TEST"`
 	for _, want := range []string{"no KDC answers", reason, "hquorum leave", "1 of 2 clients are back"} {
-		if !strings.Contains(said, want) {
+		if !strings.Contains(output, want) {
 			t.Errorf("got the output above; want %q", want)
 		}
 	}
-	says(t, m, "doctor", "WARNING Q21 hquorum refused", "from 127.0.0.1", reason)
+	awaitOutput(t, m, "doctor", "WARNING Q21 hquorum refused", "from 127.0.0.1", reason)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestStandalone moves a ZooKeeper that is no ensemble there and back, by its files.
-func TestStandalone(t *testing.T) {
+// TestStandaloneMovesThereAndBack moves a standalone ZooKeeper to hquorum and back, using its data directory.
+func TestStandaloneMovesThereAndBack(t *testing.T) {
 	suite.In(t, suite.Move)
 	server, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 		Dir: peer.Folder(t), SuperDigest: former.SuperDigest, Progress: func(line string) { t.Log(line) },
@@ -30,14 +30,14 @@ func TestStandalone(t *testing.T) {
 	}
 	peer.Own(t, server)
 	z := &zookeepers{servers: []*peer.ZooKeeper{server}}
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z, "--zk-data-dir", filepath.Join(server.Dir, "data"))
 		began := time.Now()
 		if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 			t.Fatal(err)
 		}
-		tellsTheMove(t, m, began)
-		time.Sleep(time.Second) // they go on
+		expectMoveInIncident(t, m, began)
+		time.Sleep(time.Second) // let the clients continue
 		z.standaloneRestarts.Store(true)
 		if err := m.Leave(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 			t.Fatal(err)
@@ -45,8 +45,8 @@ func TestStandalone(t *testing.T) {
 	})
 }
 
-// TestSharedEtcd moves an ensemble to an etcd that two hquorums share, and back.
-func TestSharedEtcd(t *testing.T) {
+// TestSharedEtcdMovesThereAndBack moves an ensemble to an etcd that two hquorum servers share, and back.
+func TestSharedEtcdMovesThereAndBack(t *testing.T) {
 	suite.In(t, suite.Move)
 	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Progress: func(line string) { t.Log(line) }})
 	if err != nil {
@@ -54,42 +54,46 @@ func TestSharedEtcd(t *testing.T) {
 	}
 	peer.Own(t, etcd)
 	z := startEnsemble(t)
-	say := func(line string) { t.Log(line) }
-	counted(t, z, func([]*counter) {
+	logLine := func(line string) { t.Log(line) }
+	withCounters(t, z, func([]*counter) {
 		store := []string{etcd.Endpoint()}
 		m, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
-			Dir: filepath.Join(peer.Folder(t), "hquorum"), Addr: z.addresses()[0], Join: z.addresses(), EtcdEndpoints: store, Progress: say,
+			Dir: filepath.Join(peer.Folder(t), "hquorum"), Addr: z.addresses()[0], Join: z.addresses(),
+			EtcdEndpoints: store, Progress: logLine,
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		peer.Own(t, m)
 		large := writeLarge(t, z)
-		if err := m.Move(t.Context(), z.servers, say); err != nil {
+		if err := m.Move(t.Context(), z.servers, logLine); err != nil {
 			t.Fatal(err)
 		}
 		for _, path := range large {
-			if data, _, err := peer.Client(t, m.Addr(), timeout*time.Millisecond).Get(path); err != nil || len(data) != largest {
+			data, _, err := peer.Client(t, m.Addr(), timeout*time.Millisecond).Get(path)
+			if err != nil || len(data) != maxZnodeSize {
 				t.Errorf("%s has %d bytes, %v", path, len(data), err)
 			}
 		}
-		second, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Addr: z.addresses()[1], EtcdEndpoints: store, Progress: say})
+		second, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
+			Addr: z.addresses()[1], EtcdEndpoints: store, Progress: logLine,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		peer.Own(t, second)
-		time.Sleep(time.Second) // they go on
-		if err := m.Leave(t.Context(), z.servers, say, second); err != nil {
+		time.Sleep(time.Second) // let the clients continue
+		if err := m.Leave(t.Context(), z.servers, logLine, second); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-// largest is what a ZooKeeper takes in one request with its default limit, less what else is in it.
-const largest = 1_000_000
+// maxZnodeSize is about the most data that ZooKeeper accepts in one request by default, with room for the other fields.
+const maxZnodeSize = 1_000_000
 
-// writeLarge writes some znodes of that size at once, so that several changes wait to be copied: an etcd with its
-// default limits takes one of them in a request.
+// writeLarge creates several znodes of maxZnodeSize at once, so that several changes wait to be copied. With its
+// default limits, etcd accepts only one of them per request.
 func writeLarge(t *testing.T, z *zookeepers) (paths []string) {
 	t.Helper()
 	client := peer.Client(t, z.addresses()[2], timeout*time.Millisecond)
@@ -98,7 +102,7 @@ func writeLarge(t *testing.T, z *zookeepers) (paths []string) {
 		path := fmt.Sprintf("/large%d", i)
 		paths = append(paths, path)
 		writing.Go(func() error {
-			_, err := client.Create(path, make([]byte, largest), 0, zk.WorldACL(zk.PermAll))
+			_, err := client.Create(path, make([]byte, maxZnodeSize), 0, zk.WorldACL(zk.PermAll))
 			return err
 		})
 	}
@@ -108,14 +112,16 @@ func writeLarge(t *testing.T, z *zookeepers) (paths []string) {
 	return paths
 }
 
-// TestThreeMembers moves an ensemble to three members, each at the address of a ZooKeeper. The member that copies is
-// killed, and another one continues. The first one then makes the move.
-func TestThreeMembers(t *testing.T) {
+// TestThreeMembersMoveAfterTheCopierDies moves an ensemble to three members, each at the address of a ZooKeeper server.
+// The member that copies the tree is killed, and another one continues. The first one restarts and performs the move.
+func TestThreeMembersMoveAfterTheCopierDies(t *testing.T) {
 	suite.In(t, suite.Move, suite.Sample)
 	z := startEnsemble(t)
-	say := func(line string) { t.Log(line) }
-	counted(t, z, func([]*counter) {
-		members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{Join: z.addresses(), Admin: true, Progress: say})
+	logLine := func(line string) { t.Log(line) }
+	withCounters(t, z, func([]*counter) {
+		members, err := peer.StartHquorumCluster(t.Context(), 3, peer.HquorumOptions{
+			Join: z.addresses(), Admin: true, Progress: logLine,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -142,7 +148,7 @@ func TestThreeMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		if err := copier.Move(t.Context(), z.servers, say); err != nil {
+		if err := copier.Move(t.Context(), z.servers, logLine); err != nil {
 			t.Fatal(err)
 		}
 		for _, m := range members {
@@ -151,35 +157,37 @@ func TestThreeMembers(t *testing.T) {
 			if _, err := former.Connect(m.Addr(), former.Session{Timeout: timeout}, 0); err != nil {
 				t.Errorf("connecting to %s: %v; want a session", m.Addr(), err)
 			}
-			tellsTheMove(t, m, began)
+			expectMoveInIncident(t, m, began)
 		}
 	})
 }
 
-// TestSecureEnsemble moves an ensemble whose servers speak TLS with each other.
-func TestSecureEnsemble(t *testing.T) {
+// TestSecureEnsembleMovesOverTLS moves an ensemble whose servers speak TLS with each other.
+func TestSecureEnsembleMovesOverTLS(t *testing.T) {
 	suite.In(t, suite.Move)
 	dir, ca := peer.Folder(t), certstest.NewAuthority(t, "ca")
 	trusted, own := ca.Write(t, dir, "ca.pem"), ca.Issue(t, certstest.Spec{Name: "server"}).Write(t, dir, "server.pem")
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{Config: map[string]string{
 		"sslQuorum": "true", "ssl.quorum.keyStore.location": own, "ssl.quorum.trustStore.location": trusted,
 	}})
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z, "--quorum-cacert", trusted, "--quorum-cert", own, "--quorum-key", own)
-		strange(t, z, m, "--quorum-cacert")
+		expectJoinFailsWithout(t, z, m, "--quorum-cacert")
 		if err := m.Move(t.Context(), z.servers, func(line string) { t.Log(line) }); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-// TestLogins moves ensembles whose servers log in at each other, as clients do, with a password or with Kerberos.
-func TestLogins(t *testing.T) {
+// TestLoginsSurviveTheMove moves ensembles that require SASL between their servers and also authenticate clients, with
+// a password or with Kerberos.
+func TestLoginsSurviveTheMove(t *testing.T) {
 	suite.In(t, suite.Move)
 	t.Run("password", func(t *testing.T) {
 		const module = "{ org.apache.zookeeper.server.auth.DigestLoginModule required "
 		secret := write(t, "secret", "word")
-		logsIn(t, "QuorumServer "+module+`user_zk="quorum secret"; }; QuorumLearner `+module+`username="zk" password="quorum secret"; }; Server `+
+		moveWithSASL(t, "QuorumServer "+module+`user_zk="quorum secret"; }; QuorumLearner `+
+			module+`username="zk" password="quorum secret"; }; Server `+
 			module+`user_ann="word"; };`, "", "ann", "--zk-sasl-user", "ann", "--zk-sasl-password-file", secret)
 	})
 	t.Run("Kerberos", func(t *testing.T) {
@@ -197,13 +205,15 @@ func TestLogins(t *testing.T) {
 			return name + ` { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true useTicketCache=false keyTab="` +
 				keytab + `" principal="` + principal + `/127.0.0.1@HQUORUM.TEST"; }; `
 		}
-		logsIn(t, section("QuorumServer", "zkquorum")+section("QuorumLearner", "zkquorum")+section("Server", "zookeeper"), kdc.Conf(),
+		moveWithSASL(t,
+			section("QuorumServer", "zkquorum")+section("QuorumLearner", "zkquorum")+section("Server", "zookeeper"),
+			kdc.Conf(),
 			"ann@HQUORUM.TEST", "--zk-sasl-keytab", keytab, "--zk-sasl-principal", "ann")
 	})
 }
 
-// strange has a second hquorum join without a flag that is needed, and wants to hear of it.
-func strange(t *testing.T, z *zookeepers, m *peer.Hquorum, flag string) {
+// expectJoinFailsWithout runs a second `hquorum join` without a required flag. The error must name that flag.
+func expectJoinFailsWithout(t *testing.T, z *zookeepers, m *peer.Hquorum, flag string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -222,9 +232,9 @@ func write(t *testing.T, name, text string) string {
 	return file
 }
 
-// logsIn moves an ensemble whose servers have that JAAS file, and a znode that only name may use, who logs in with
-// those flags.
-func logsIn(t *testing.T, jaas, krb5, name string, login ...string) {
+// moveWithSASL moves an ensemble whose servers use the given JAAS configuration. A znode that only the user name may
+// access must stay protected. login holds the flags with which that user authenticates.
+func moveWithSASL(t *testing.T, jaas, krb5, name string, login ...string) {
 	t.Helper()
 	file := write(t, "jaas.conf", jaas)
 	properties := map[string]string{
@@ -238,9 +248,9 @@ func logsIn(t *testing.T, jaas, krb5, name string, login ...string) {
 		"quorum.auth.enableSasl": "true", "quorum.auth.learnerRequireSasl": "true", "quorum.auth.serverRequireSasl": "true",
 		"quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
 	}})
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z, "--quorum-jaas", file, "--jaas-conf", file)
-		strange(t, z, m, "--quorum-jaas")
+		expectJoinFailsWithout(t, z, m, "--quorum-jaas")
 		zk := append([]string{"zk", "--zk", strings.Join(z.addresses(), ",")}, login...)
 		if err := m.Command(t.Context(), append(zk, "create", "/own", "mine", "sasl:"+name+":cdrwa")...); err != nil {
 			t.Fatal(err)
@@ -257,13 +267,13 @@ func logsIn(t *testing.T, jaas, krb5, name string, login ...string) {
 	})
 }
 
-// TestOldEnsemble moves a ZooKeeper 3.4 there and back. Before, hquorum is away for longer than its leader keeps the
-// changes: it copies the whole tree again.
-func TestOldEnsemble(t *testing.T) {
+// TestOldEnsembleMovesThereAndBack moves a ZooKeeper 3.4 ensemble to hquorum and back. Before the move, hquorum is down
+// for longer than the leader keeps its transactions, so it has to copy the whole tree again.
+func TestOldEnsembleMovesThereAndBack(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsembleWith(t, peer.ZooKeeperOptions{Version: peer.OldZooKeeper})
-	say := func(line string) { t.Log(line) }
-	counted(t, z, func([]*counter) {
+	logLine := func(line string) { t.Log(line) }
+	withCounters(t, z, func([]*counter) {
 		m := join(t, z)
 		if err := m.Kill(); err != nil {
 			t.Fatal(err)
@@ -272,15 +282,15 @@ func TestOldEnsemble(t *testing.T) {
 		if err := m.Restart(); err != nil {
 			t.Fatal(err)
 		}
-		poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return ready(t, m) })
+		poll.Until(t, time.Minute, "the copy to be up to date", func() bool { return readyToMove(t, m) })
 		if !m.Said("copying the whole tree again") {
 			t.Error("it was not away for long enough")
 		}
-		if err := m.Move(t.Context(), z.servers, say); err != nil {
+		if err := m.Move(t.Context(), z.servers, logLine); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Second) // they go on
-		if err := m.Leave(t.Context(), z.servers, say); err != nil {
+		time.Sleep(time.Second) // let the clients continue
+		if err := m.Leave(t.Context(), z.servers, logLine); err != nil {
 			t.Fatal(err)
 		}
 	})

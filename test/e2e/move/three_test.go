@@ -18,8 +18,8 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestOnlyOneTakesOver has two separate hquorums copy one ensemble. The one that moves is killed after a follower has
-// stopped, and cannot know that afterwards.
+// TestOnlyOneTakesOver lets two separate hquorum servers copy one ensemble. Only one may begin a move. It is killed
+// after a follower has stopped, and after its restart the operator must confirm that this follower has stopped.
 func TestOnlyOneTakesOver(t *testing.T) {
 	suite.In(t, suite.Move)
 	z := startEnsemble(t)
@@ -37,8 +37,8 @@ func TestOnlyOneTakesOver(t *testing.T) {
 	if err := errors.Join(stopped.Kill(), first.Signal(syscall.SIGKILL)); err != nil {
 		t.Fatal(err)
 	}
-	if said := moving.failure(t); !strings.Contains(said, "stopped before it took over") {
-		t.Errorf("the move ends with %q, want it to say that the server has stopped", said)
+	if output := moving.failure(t); !strings.Contains(output, "stopped before it took over") {
+		t.Errorf("the move ends with %q, want it to say that the server has stopped", output)
 	}
 	if err := first.Restart(); err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestOneFileForThree(t *testing.T) {
 	file := write("hquorum.yaml", run("join", "--zoo-cfg", write("zoo.cfg", []byte(cfg+"clientPort=2181\n")),
 		"--secret-file", write("secret", run("secret")), "--print-config"))
 
-	counted(t, z, func([]*counter) {
+	withCounters(t, z, func([]*counter) {
 		members := make([]*peer.Hquorum, len(hosts))
 		var starting errgroup.Group
 		for i, host := range hosts {

@@ -27,8 +27,9 @@ func connect(t *testing.T, addr string, s former.Session, seen int64) *former.Cl
 	return c
 }
 
-// furnish creates the znode below, and under it one znode of each kind, including a region server's.
-func furnish(t *testing.T, c *former.Client, below string) {
+// createSampleZnodes creates a znode at the path below, and under it one znode of each kind, including a region
+// server's.
+func createSampleZnodes(t *testing.T, c *former.Client, below string) {
 	t.Helper()
 	own := []wire.ACL{{Perms: wire.PermAll, Scheme: "auth"}}
 	for _, op := range []wire.Op{
@@ -75,7 +76,7 @@ func churn(t *testing.T, addr string, seed uint64) {
 	}
 	var running sync.WaitGroup
 	for i := range clients {
-		dice := rand.New(rand.NewPCG(seed, uint64(i)))
+		random := rand.New(rand.NewPCG(seed, uint64(i)))
 		running.Go(func() {
 			for range sessions {
 				c, err := former.Connect(addr, former.Session{Timeout: timeout}, 0)
@@ -84,7 +85,7 @@ func churn(t *testing.T, addr string, seed uint64) {
 					return
 				}
 				for range changes {
-					_, _ = c.Do(change(dice, top)) // many are refused
+					_, _ = c.Do(randomOp(random, top)) // many are refused
 				}
 				if _, err := c.Do(wire.Op{Code: wire.CloseSession}); err != nil {
 					t.Error(err)
@@ -96,22 +97,26 @@ func churn(t *testing.T, addr string, seed uint64) {
 	running.Wait()
 }
 
-// change returns a random request, which may or may not succeed.
-func change(dice *rand.Rand, top string) wire.Op {
-	at := path.Join(top, fmt.Sprint(dice.IntN(9)))
-	below := path.Join(at, fmt.Sprint(dice.IntN(5)))
-	data := make([]byte, dice.IntN(200))
-	switch dice.IntN(9) {
+// randomOp returns a random request, which may or may not succeed.
+func randomOp(random *rand.Rand, top string) wire.Op {
+	at := path.Join(top, fmt.Sprint(random.IntN(9)))
+	below := path.Join(at, fmt.Sprint(random.IntN(5)))
+	data := make([]byte, random.IntN(200))
+	switch random.IntN(9) {
 	case 0:
 		return wire.Op{Code: wire.Create, Path: at, Data: data, ACL: open}
 	case 1, 2:
-		return wire.Op{Code: wire.Create, Path: below, Data: data, ACL: open, Flags: int32(dice.IntN(2))}
+		return wire.Op{Code: wire.Create, Path: below, Data: data, ACL: open, Flags: int32(random.IntN(2))}
 	case 3:
 		return wire.Op{Code: wire.Create, Path: below + "-", ACL: open, Flags: 3}
 	case 4:
 		return wire.Op{Code: wire.SetData, Path: at, Data: data, Version: -1}
 	case 5:
-		return wire.Op{Code: wire.SetACL, Path: below, ACL: append(open[:1:1], wire.ACL{Perms: int32(1 + dice.IntN(30)), Scheme: "ip", ID: "127.0.0.1"}), Version: -1}
+		return wire.Op{
+			Code: wire.SetACL, Path: below,
+			ACL:     append(open[:1:1], wire.ACL{Perms: int32(1 + random.IntN(30)), Scheme: "ip", ID: "127.0.0.1"}),
+			Version: -1,
+		}
 	case 6, 7:
 		return wire.Op{Code: wire.Delete, Path: below, Version: -1}
 	}
@@ -122,8 +127,8 @@ func change(dice *rand.Rand, top string) wire.Op {
 	}}
 }
 
-// tree returns all znodes, and the highest zxid among them.
-func tree(t *testing.T, addr string) (all map[string]former.Znode, last int64) {
+// readTree returns all znodes, and the highest zxid among them.
+func readTree(t *testing.T, addr string) (all map[string]former.Znode, last int64) {
 	t.Helper()
 	znodes, err := former.Read(addr)
 	if err != nil {
@@ -137,8 +142,8 @@ func tree(t *testing.T, addr string) (all map[string]former.Znode, last int64) {
 	return all, last
 }
 
-// same reports each znode that differs between two trees.
-func same(t *testing.T, got, want map[string]former.Znode) {
+// expectSameTree reports each znode that differs between two trees.
+func expectSameTree(t *testing.T, got, want map[string]former.Znode) {
 	t.Helper()
 	if len(want) < 30 {
 		t.Fatalf("there are only %d znodes to compare", len(want))

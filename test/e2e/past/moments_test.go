@@ -24,15 +24,15 @@ import (
 
 const root = "/hbase"
 
-// seen is a moment, and the tree that ZooKeeper showed at that moment.
-type seen struct {
+// moment is a point in the history, and the tree that the server had at that point.
+type moment struct {
 	at   replay.Point
 	tree map[string]hbasemodel.Znode
 }
 
-// TestMoments changes a tree at random and looks back at many moments, both while ZooKeeper runs and
+// TestMomentsMatchZooKeepersTree changes a tree at random and looks back at many moments, both while ZooKeeper runs and
 // after it was killed. ZooKeeper writes snapshots all the time, so many moments fall within one.
-func TestMoments(t *testing.T) {
+func TestMomentsMatchZooKeepersTree(t *testing.T) {
 	suite.In(t, suite.Views)
 	for _, version := range []string{"", peer.OldZooKeeper} {
 		t.Run("ZooKeeper "+cmp.Or(version, peer.ZooKeeperVersion), func(t *testing.T) {
@@ -44,35 +44,35 @@ func TestMoments(t *testing.T) {
 			client := peer.Client(t, zookeeper.Addr(), 10*time.Second)
 			sourcetest.Create(t, client, "/mark", root, root+"/rs")
 			rnd := rand.New(rand.NewPCG(1, 2))
-			var moments []seen
+			var moments []moment
 			for i := range 40 {
 				if err := sourcetest.Churn(client, rnd, root, 50); err != nil {
 					t.Fatal(err)
 				}
-				moments = append(moments, look(t, client, i%2 == 0))
+				moments = append(moments, recordMoment(t, client, i%2 == 0))
 			}
 			data := filepath.Join(zookeeper.Dir, "data")
 			for i := 0; i < len(moments); i += 4 {
-				same(t, data, moments[i])
+				expectReplayMatches(t, data, moments[i])
 			}
 			if err := zookeeper.Kill(); err != nil {
 				t.Fatal(err)
 			}
 			for _, m := range moments {
-				same(t, data, m)
+				expectReplayMatches(t, data, m)
 			}
 		})
 	}
 }
 
-// look records the current tree, and identifies the moment by time or by zxid.
-func look(t *testing.T, client *zk.Conn, byTime bool) seen {
+// recordMoment records the current tree, and identifies the moment by time or by zxid.
+func recordMoment(t *testing.T, client *zk.Conn, byTime bool) moment {
 	t.Helper()
 	mark, err := client.Set("/mark", nil, -1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := seen{replay.Point{Zxid: znode.Zxid(mark.Mzxid)}, map[string]hbasemodel.Znode{}}
+	m := moment{replay.Point{Zxid: znode.Zxid(mark.Mzxid)}, map[string]hbasemodel.Znode{}}
 	if byTime {
 		m.at = replay.Point{Time: time.UnixMilli(mark.Mtime)}
 	}
@@ -85,15 +85,15 @@ func look(t *testing.T, client *zk.Conn, byTime bool) seen {
 	return m
 }
 
-// same fails unless the files show the recorded tree.
-func same(t *testing.T, data string, m seen) {
+// expectReplayMatches fails unless the files show the recorded tree.
+func expectReplayMatches(t *testing.T, data string, m moment) {
 	t.Helper()
 	quorum, err := replay.New(replay.Options{Dir: data, At: m.at})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(t.Context())
-	sink := &until{Mirror: &sourcetest.Mirror{}, there: quorum.There, end: end}
+	sink := &stoppingSink{Mirror: &sourcetest.Mirror{}, reached: quorum.There, end: end}
 	if err := quorum.Follow(ctx, sink); t.Context().Err() != nil || !quorum.There() {
 		t.Fatalf("%+v: %v", m.at, err)
 	}
@@ -110,27 +110,27 @@ func same(t *testing.T, data string, m seen) {
 	}
 }
 
-// until is a sink that stops following once the moment is reached.
-type until struct {
+// stoppingSink is a sink that stops following once the moment is reached.
+type stoppingSink struct {
 	*sourcetest.Mirror
-	there func() bool
-	end   func()
+	reached func() bool
+	end     func()
 }
 
 // Ready implements hbasemodel.Sink.
-func (u *until) Ready(zxid int64, at time.Time) {
+func (u *stoppingSink) Ready(zxid int64, at time.Time) {
 	u.Mirror.Ready(zxid, at)
-	if u.there() {
+	if u.reached() {
 		u.end()
 	}
 }
 
-// TestOwnMoments is TestMoments for hquorum's own history, across restarts.
-func TestOwnMoments(t *testing.T) {
+// TestOwnMomentsSurviveRestarts is TestMomentsMatchZooKeepersTree for hquorum's own history, across restarts.
+func TestOwnMomentsSurviveRestarts(t *testing.T) {
 	suite.In(t, suite.Views, suite.Sample)
 	dir, store := t.TempDir(), memstore.New()
 	rnd := rand.New(rand.NewPCG(1, 2))
-	var moments []seen
+	var moments []moment
 	for life := range 3 {
 		server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir, Size: 400_000}}, store)
 		if err != nil {
@@ -149,7 +149,7 @@ func TestOwnMoments(t *testing.T) {
 			if err := sourcetest.Churn(client, rnd, root, 100); err != nil {
 				t.Fatal(err)
 			}
-			moments = append(moments, look(t, client, i%2 == 0))
+			moments = append(moments, recordMoment(t, client, i%2 == 0))
 		}
 		client.Close()
 		if err := server.Close(); err != nil {
@@ -157,6 +157,6 @@ func TestOwnMoments(t *testing.T) {
 		}
 	}
 	for _, m := range moments {
-		same(t, dir, m)
+		expectReplayMatches(t, dir, m)
 	}
 }

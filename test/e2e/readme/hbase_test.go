@@ -30,7 +30,7 @@ func TestHBaseOnOneMachine(t *testing.T) {
 	// The test changes only the home directory, the ports and the addresses, to stay on loopback and out of the way
 	// of other tests. It turns the web pages off, because the jars come without them.
 	dir := peer.Folder(t)
-	properties := site(t, strings.ReplaceAll(steps, "${user.home}", dir))
+	properties := siteProperties(t, strings.ReplaceAll(steps, "${user.home}", dir))
 	_, properties["hbase.zookeeper.property.clientPort"], _ = net.SplitHostPort(server.Addr())
 	properties["hbase.master.hostname"], properties["hbase.unsafe.regionserver.hostname"] = "localhost", "localhost"
 	for _, role := range []string{"master", "regionserver"} {
@@ -50,9 +50,9 @@ func TestHBaseOnOneMachine(t *testing.T) {
 	healthy := regexp.MustCompile(`(?m)^HEALTHY`)
 	poll.UntilNil(t, time.Minute, "HEALTHY", func() error {
 		status := exec.CommandContext(t.Context(), server.Binary(), "status", "--admin", "http://"+server.AdminAddr())
-		said, err := status.CombinedOutput()
-		if !healthy.Match(said) {
-			return fmt.Errorf("got %s", said)
+		output, err := status.CombinedOutput()
+		if !healthy.Match(output) {
+			return fmt.Errorf("got %s", output)
 		}
 		return err
 	})
@@ -91,8 +91,8 @@ func section(t *testing.T, heading string) string {
 	return text
 }
 
-// site returns the properties in the block of XML in text.
-func site(t *testing.T, text string) map[string]string {
+// siteProperties returns the properties in the block of XML in text.
+func siteProperties(t *testing.T, text string) map[string]string {
 	t.Helper()
 	_, block, _ := strings.Cut(text, "```xml\n")
 	block, _, _ = strings.Cut(block, "```")

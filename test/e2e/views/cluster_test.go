@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	patience = 90 * time.Second
-	parent   = "/hbase"
+	waitLimit = 90 * time.Second
+	parent    = "/hbase"
 	// onMembers stands for three members of hquorum where a version of ZooKeeper is expected.
 	onMembers = "members"
 )
 
-// day is an HBase on its quorum, and the answers recorded so far.
+// day is the fixture of this package: an HBase on its quorum, and the command output recorded so far.
 type day struct {
-	t       *testing.T
-	quorum  peer.Quorum
-	member  *peer.Hquorum // the member whose admin port is used; nil on ZooKeeper
-	present []string      // the flags that ask about the present
-	past    []string      // the flags that ask about the past
-	hbase   *peer.HBase
-	java    *peer.Driver
-	seen    []answer
+	t            *testing.T
+	quorum       peer.Quorum
+	member       *peer.Hquorum // the member whose admin port is used; nil on ZooKeeper
+	presentFlags []string      // the flags that ask about the present
+	pastFlags    []string      // the flags that ask about the past
+	hbase        *peer.HBase
+	java         *peer.Driver
+	answers      []answer
 }
 
 // newDay starts a quorum: onMembers, or a version of ZooKeeper.
@@ -39,16 +39,16 @@ func newDay(t *testing.T, quorum string) *day {
 		})
 		d.must(err)
 		d.quorum, d.member = members, members.(*peer.Group).Servers[0]
-		d.past = []string{"--admin", "http://" + d.member.AdminAddr()}
+		d.pastFlags = []string{"--admin", "http://" + d.member.AdminAddr()}
 	} else {
 		zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
 			Version: strings.TrimPrefix(quorum, peer.ZooKeeperVersion), TickTime: 500 * time.Millisecond,
 		})
 		d.must(err)
-		d.quorum, d.past = zookeeper, []string{"--zk-data", filepath.Join(zookeeper.Dir, "data")}
+		d.quorum, d.pastFlags = zookeeper, []string{"--zk-data", filepath.Join(zookeeper.Dir, "data")}
 	}
 	peer.Own(t, d.quorum)
-	d.present = []string{"--zk", peer.ConnectString(d.quorum)}
+	d.presentFlags = []string{"--zk", peer.ConnectString(d.quorum)}
 	return d
 }
 
@@ -84,21 +84,21 @@ func (d *day) server(name string) *peer.HBaseServer {
 	return server
 }
 
-// missed waits until the master no longer lists a region server.
-func (d *day) missed(name string) {
+// awaitRemoval waits until the master no longer lists a region server.
+func (d *day) awaitRemoval(name string) {
 	d.t.Helper()
 	gone := func(s peer.Status) bool { return !slices.Contains(s.RegionServers, name) }
-	d.must(d.hbase.AwaitStatus(d.t.Context(), patience, name+" to be missed", gone))
+	d.must(d.hbase.AwaitStatus(d.t.Context(), waitLimit, name+" to be missed", gone))
 }
 
-// elected waits until a backup master has taken over.
-func (d *day) elected(name string) {
+// awaitActiveMaster waits until a backup master has taken over.
+func (d *day) awaitActiveMaster(name string) {
 	d.t.Helper()
 	active := func(s peer.Status) bool { return s.Active == name }
-	d.must(d.hbase.AwaitStatus(d.t.Context(), patience, name+" to take over", active))
+	d.must(d.hbase.AwaitStatus(d.t.Context(), waitLimit, name+" to take over", active))
 }
 
-// flushHistory asks a question that waits until the history is written.
+// flushHistory runs a query that returns only after the history has been written.
 func (d *day) flushHistory() {
-	d.read(new(apitypes.History), append([]string{"history", parent}, d.past...)...)
+	d.read(new(apitypes.History), append([]string{"history", parent}, d.pastFlags...)...)
 }

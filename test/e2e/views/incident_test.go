@@ -13,17 +13,17 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestNight puts an HBase through a bad night, and then asks for the incident report. The report
-// must list everything that went wrong, with its cause and who caused it.
-func TestNight(t *testing.T) {
+// TestNightOfFaultsIsInTheIncidentReport puts an HBase through a bad night, and then asks for the incident report. The
+// report must list everything that went wrong, with its cause and who caused it.
+func TestNightOfFaultsIsInTheIncidentReport(t *testing.T) {
 	suite.In(t, suite.Views)
 	for _, quorum := range []string{onMembers, peer.ZooKeeperVersion} {
 		t.Run("on "+quorum, func(t *testing.T) { newDay(t, quorum).incident(quorum == onMembers) })
 	}
 }
 
-// happened is an entry that the incident report must have.
-type happened struct {
+// wantEvent is an entry that the incident report must have.
+type wantEvent struct {
 	kind    hbasemodel.EventKind
 	subject string
 	cause   hbasemodel.Cause
@@ -39,17 +39,17 @@ func (d *day) incident(onHquorum bool) {
 
 	server := d.server(paused)
 	d.must(server.Signal(syscall.SIGSTOP))
-	d.missed(paused)
+	d.awaitRemoval(paused)
 	d.must(server.Signal(syscall.SIGCONT))
-	_ = server.Wait(patience) // it aborts
+	_ = server.Wait(waitLimit) // it aborts
 
-	stopped := d.join()
+	stopped := d.addRegionServer()
 	d.must(d.java.Split(d.t.Context(), "orders", "m"))
 	d.must(d.server(killed).Kill())
-	d.missed(killed)
+	d.awaitRemoval(killed)
 	server = d.server(stopped)
 	d.must(server.Signal(syscall.SIGTERM))
-	_ = server.Wait(patience) // Java's exit code reports the signal
+	_ = server.Wait(waitLimit) // Java's exit code reports the signal
 	d.must(d.java.Drop(d.t.Context(), "old"))
 	byHand := peer.Client(d.t, d.quorum.Addr(), 10*time.Second)
 	d.must(byHand.Delete("/hbase/backup-masters/"+backup, -1))
@@ -58,17 +58,17 @@ func (d *day) incident(onHquorum bool) {
 		d.flushHistory()
 		d.must(d.quorum.Restart())
 	}
-	d.must(d.hbase.AwaitRecovery(d.t.Context(), patience))
+	d.must(d.hbase.AwaitRecovery(d.t.Context(), waitLimit))
 	d.must(d.server(master).Kill())
-	d.elected(backup)
+	d.awaitActiveMaster(backup)
 
-	args := slices.Concat([]string{"incident", "--since", begun.Format(time.RFC3339Nano)}, d.past)
+	args := slices.Concat([]string{"incident", "--since", begun.Format(time.RFC3339Nano)}, d.pastFlags)
 	var page apitypes.Incident
 	d.read(&page, args...)
 	text, err := d.run(args...)
 	d.must(err)
 	d.t.Log(text)
-	for _, want := range []happened{
+	for _, want := range []wantEvent{
 		{hbasemodel.RegionServerOffline, paused, hbasemodel.CauseExpired},
 		{hbasemodel.RegionServerOffline, killed, hbasemodel.CauseExpired},
 		{hbasemodel.RegionServerOffline, stopped, hbasemodel.CauseClosed},
@@ -100,13 +100,13 @@ func (d *day) incident(onHquorum bool) {
 	}
 }
 
-// join starts one more region server, and returns its name once the master knows it.
-func (d *day) join() (name string) {
+// addRegionServer starts one more region server, and returns its name once the master knows it.
+func (d *day) addRegionServer() (name string) {
 	d.t.Helper()
 	before := d.status().RegionServers
 	_, err := d.hbase.Start(peer.RegionServer)
 	d.must(err)
-	d.must(d.hbase.AwaitStatus(d.t.Context(), patience, "another region server", func(s peer.Status) bool {
+	d.must(d.hbase.AwaitStatus(d.t.Context(), waitLimit, "another region server", func(s peer.Status) bool {
 		i := slices.IndexFunc(s.RegionServers, func(server string) bool { return !slices.Contains(before, server) })
 		if i >= 0 {
 			name = s.RegionServers[i]

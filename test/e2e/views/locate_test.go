@@ -87,7 +87,7 @@ func (s *scene) work() payload.ServerName {
 // agree waits until the Java client sees what it should, and then until both tell the same.
 func (s *scene) agree(what string, seen func([]peer.Region) bool) {
 	s.t.Helper()
-	s.must(poll.For(s.t.Context(), patience, "agreement on "+what, func(ctx context.Context) error {
+	s.must(poll.For(s.t.Context(), waitLimit, "agreement on "+what, func(ctx context.Context) error {
 		difference := s.difference(ctx, seen)
 		if difference != "" {
 			return errors.New(difference)

@@ -25,8 +25,8 @@ type model struct {
 	events      api.Events
 }
 
-// inModel waits until the member's model passes a check. On ZooKeeper, it does nothing.
-func (d *day) inModel(what string, check func(*model) error) {
+// awaitModel waits until the member's model passes a check. On ZooKeeper, it does nothing.
+func (d *day) awaitModel(what string, check func(*model) error) {
 	d.t.Helper()
 	if d.member == nil {
 		return
@@ -97,10 +97,10 @@ func (m *model) showsTakeover(master, backup string) error {
 	return nil
 }
 
-// left fails unless an event tells that a server left, and why.
-func (d *day) left(kind hbasemodel.EventKind, name string, causes ...hbasemodel.Cause) {
+// expectDeparture fails unless an event reports that a server left, with one of the causes.
+func (d *day) expectDeparture(kind hbasemodel.EventKind, name string, causes ...hbasemodel.Cause) {
 	d.t.Helper()
-	d.inModel("why "+name+" left", func(m *model) error {
+	d.awaitModel("why "+name+" left", func(m *model) error {
 		var got []string
 		for _, e := range m.events.Rows {
 			if e.Server.String() != name || e.Kind != kind && e.Kind != hbasemodel.DepartureExplained {

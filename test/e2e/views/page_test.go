@@ -15,29 +15,30 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// promise is how long after an event the page shows it.
-const promise = 2 * time.Second
+// maxPageDelay is how soon after an event the page must show it.
+const maxPageDelay = 2 * time.Second
 
-// want is what the page is to hold: an element with all the texts.
+// want is an element that the page must have, with the texts that it must contain.
 type want struct {
 	Selector string   `json:"selector"`
 	Texts    []string `json:"texts"`
 }
 
-// sight is the dashboard in a browser. A nil sight lets servers die, and checks nothing.
-type sight struct {
+// browserPage is the dashboard in a browser. On a nil browserPage, the methods still kill the servers, but check
+// nothing.
+type browserPage struct {
 	*day
-	client *zk.Conn // an independent witness
+	client *zk.Conn // observes the znodes independently of the dashboard
 	input  *io.PipeWriter
 	lines  chan string
 	ended  chan error
 }
 
-// watch opens the member's dashboard and returns when it is live.
-func watch(d *day) *sight {
+// openPage opens the member's dashboard and returns when it is live.
+func openPage(d *day) *browserPage {
 	t := d.t
 	input, feed := io.Pipe()
-	s := &sight{day: d, input: feed, lines: make(chan string, 64), ended: make(chan error, 1)}
+	s := &browserPage{day: d, input: feed, lines: make(chan string, 64), ended: make(chan error, 1)}
 	s.client = peer.Client(t, d.quorum.Addr(), 30*time.Second)
 	script := browser.Script{
 		Name: "hbase.mjs", Env: []string{"PAGE=http://" + d.member.AdminAddr() + "/"}, Input: input,
@@ -55,7 +56,7 @@ func watch(d *day) *sight {
 	return s
 }
 
-func (s *sight) line() string {
+func (s *browserPage) line() string {
 	s.t.Helper()
 	select {
 	case line := <-s.lines:
@@ -66,8 +67,8 @@ func (s *sight) line() string {
 	}
 }
 
-// expect asks for what is to be shown; shown waits for it.
-func (s *sight) expect(name string, wants ...want) {
+// expect asks the script to watch for elements. awaitShown waits until they appear.
+func (s *browserPage) expect(name string, wants ...want) {
 	s.t.Helper()
 	line, err := json.Marshal(map[string]any{"name": name, "wants": wants})
 	s.must(err)
@@ -75,7 +76,7 @@ func (s *sight) expect(name string, wants ...want) {
 	s.must(err)
 }
 
-func (s *sight) shown(name string) time.Time {
+func (s *browserPage) awaitShown(name string) time.Time {
 	s.t.Helper()
 	line := s.line()
 	text, ok := strings.CutPrefix(line, "shown "+name+" ")
@@ -86,8 +87,8 @@ func (s *sight) shown(name string) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// end closes the page, which must not have been loaded anew nor have complained.
-func (s *sight) end() {
+// end closes the page, which must not have reloaded or reported an error.
+func (s *browserPage) end() {
 	if s == nil {
 		return
 	}
@@ -107,52 +108,52 @@ func (s *sight) end() {
 }
 
 // showsCrash calls kill. The page must show in time that the region server's znode has gone, and why.
-func (s *sight) showsCrash(server string, kill func()) {
+func (s *browserPage) showsCrash(server string, kill func()) {
 	if s == nil {
 		kill()
 		return
 	}
-	ended := deletion(s.t, s.client, "/hbase/rs/"+server)
+	ended := watchDeletion(s.t, s.client, "/hbase/rs/"+server)
 	why := []string{s.address(server), "region server", "crashed", "port accepts no", "the timeout is 10 s"}
 	s.expect("region-server", want{"#departures li", why},
 		want{"#verdict", []string{"1 of 2 region servers up"}}, want{"#grid h2", []string{"1"}})
 	kill()
-	judge(s.t, "the region server's death", <-ended, s.shown("region-server"))
+	expectShownInTime(s.t, "the region server's death", <-ended, s.awaitShown("region-server"))
 }
 
 // showsFailover is showsCrash for the active master. The page must also show its successor in time.
-func (s *sight) showsFailover(master, successor string, kill func()) {
+func (s *browserPage) showsFailover(master, successor string, kill func()) {
 	if s == nil {
 		kill()
 		return
 	}
-	ended := deletion(s.t, s.client, "/hbase/master")
+	ended := watchDeletion(s.t, s.client, "/hbase/master")
 	s.expect("master", want{"#departures li", []string{s.address(master), "crashed", "port accepts no"}})
 	kill()
-	judge(s.t, "the master's death", <-ended, s.shown("master"))
+	expectShownInTime(s.t, "the master's death", <-ended, s.awaitShown("master"))
 	s.expect("successor", want{"#master .big", []string{s.address(successor)}})
-	shown := s.shown("successor")
+	shown := s.awaitShown("successor")
 	_, stat, err := s.client.Get("/hbase/master")
 	s.must(err)
-	judge(s.t, "the new master", time.UnixMilli(stat.Ctime), shown)
+	expectShownInTime(s.t, "the new master", time.UnixMilli(stat.Ctime), shown)
 }
 
-func (s *sight) address(server string) string {
+func (s *browserPage) address(server string) string {
 	return fmt.Sprintf("localhost:%d", s.server(server).Port)
 }
 
-// judge compares when something happened with when the page showed it.
-func judge(t *testing.T, what string, happened, shown time.Time) {
+// expectShownInTime fails if the page showed an event more than maxPageDelay after it happened.
+func expectShownInTime(t *testing.T, what string, happened, shown time.Time) {
 	t.Helper()
 	took := shown.Sub(happened).Round(time.Millisecond)
 	t.Logf("%s was on the page %v after it happened", what, took)
-	if took > promise {
-		t.Errorf("%s was on the page only %v after it happened, not within %v", what, took, promise)
+	if took > maxPageDelay {
+		t.Errorf("%s was on the page only %v after it happened, not within %v", what, took, maxPageDelay)
 	}
 }
 
-// deletion gives when a znode ends, as an independent client learns it.
-func deletion(t *testing.T, client *zk.Conn, path string) <-chan time.Time {
+// watchDeletion returns a channel that receives the time at which an independent client sees a znode deleted.
+func watchDeletion(t *testing.T, client *zk.Conn, path string) <-chan time.Time {
 	t.Helper()
 	exists, _, events, err := client.ExistsW(path)
 	if err != nil || !exists {

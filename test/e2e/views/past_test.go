@@ -24,28 +24,28 @@ import (
 
 // answer is the recorded output of a command.
 type answer struct {
-	when    string
-	command []string
-	zxid    int64
-	told    any
+	when     string
+	command  []string
+	zxid     int64
+	response any
 }
 
-// remembered fails unless the history gives each answer that look has recorded.
-func (d *day) remembered() {
-	for _, a := range d.seen {
-		told := d.ask(slices.Concat(a.command, d.past, []string{"--at", fmt.Sprintf("0x%x", a.zxid)})...)
-		if !reflect.DeepEqual(told, a.told) {
-			d.t.Errorf("%s: %v\nnow  %v\nthen %v", a.when, a.command, told, a.told)
+// expectRecordedAnswers fails unless the history reproduces each answer that recordAnswers has recorded.
+func (d *day) expectRecordedAnswers() {
+	for _, a := range d.answers {
+		response := d.ask(slices.Concat(a.command, d.pastFlags, []string{"--at", fmt.Sprintf("0x%x", a.zxid)})...)
+		if !reflect.DeepEqual(response, a.response) {
+			d.t.Errorf("%s: %v\nnow  %v\nthen %v", a.when, a.command, response, a.response)
 		}
 	}
 }
 
-// explained fails unless the history explains why these servers left between from and to.
-func (d *day) explained(from, to time.Time, master string, left map[string]hbasemodel.Cause) {
+// expectHistoryExplains fails unless the history explains why these servers left between from and to.
+func (d *day) expectHistoryExplains(from, to time.Time, master string, left map[string]hbasemodel.Cause) {
 	d.t.Helper()
 	at := to.Format(time.RFC3339Nano)
 	var dead struct{ Rows []*hbasemodel.Leaver }
-	d.read(&dead, append(slices.Clone(d.past), "rs", "--dead", "--at", at)...)
+	d.read(&dead, append(slices.Clone(d.pastFlags), "rs", "--dead", "--at", at)...)
 	got := map[string]hbasemodel.Cause{}
 	for _, row := range dead.Rows {
 		got[row.Name] = row.Cause
@@ -54,13 +54,14 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 		d.t.Errorf("left: %v, want %v", got, left)
 	}
 	var found struct{ Rows, Pending []doctor.Anomaly }
-	d.read(&found, append(slices.Clone(d.past), "doctor", "--at", at)...)
+	d.read(&found, append(slices.Clone(d.pastFlags), "doctor", "--at", at)...)
 	noBackup := func(a doctor.Anomaly) bool { return a.Rule == "M9" && a.Subject == master }
 	if !slices.ContainsFunc(slices.Concat(found.Rows, found.Pending), noBackup) {
 		d.t.Errorf("got the findings %v; want M9 for %s", found, master)
 	}
 	var difference apitypes.Difference
-	d.read(&difference, append(slices.Clone(d.past), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
+	d.read(&difference,
+		append(slices.Clone(d.pastFlags), "diff", "--from", from.Format(time.RFC3339Nano), "--to", at)...)
 	kinds := map[hbasemodel.EventKind]bool{}
 	for _, e := range difference.Rows {
 		kinds[e.Kind] = true
@@ -69,7 +70,7 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 		d.t.Errorf("different: %v", kinds)
 	}
 	var history apitypes.History
-	d.read(&history, append(slices.Clone(d.past), "history", "/hbase/master", "--at", at)...)
+	d.read(&history, append(slices.Clone(d.pastFlags), "history", "/hbase/master", "--at", at)...)
 	if !slices.ContainsFunc(history.Rows, func(c *apitypes.Change) bool {
 		return c.Kind == hbasemodel.ZnodeDeleted && c.Server == master && c.Cause == hbasemodel.CauseExpired
 	}) {
@@ -79,31 +80,31 @@ func (d *day) explained(from, to time.Time, master string, left map[string]hbase
 	}
 }
 
-// look records the quorum's current answers. It starts over if the cluster changes meanwhile.
-func (d *day) look(when string) {
+// recordAnswers records the quorum's current answers. It starts over if the cluster changes meanwhile.
+func (d *day) recordAnswers(when string) {
 	d.t.Helper()
 	for {
-		zxid, seen := d.last(), []answer(nil)
+		zxid, seen := d.lastZxid(), []answer(nil)
 		for _, command := range [][]string{
 			{"masters"}, {"rs"}, {"meta"}, {"tables"}, {"namespaces"}, {"replication"},
 			{"switches"}, {"procedures"}, {"doctor"},
 		} {
-			seen = append(seen, answer{when, command, zxid, d.ask(slices.Concat(command, d.present)...)})
+			seen = append(seen, answer{when, command, zxid, d.ask(slices.Concat(command, d.presentFlags)...)})
 		}
-		if d.last() == zxid {
-			d.seen = append(d.seen, seen...)
+		if d.lastZxid() == zxid {
+			d.answers = append(d.answers, seen...)
 			return
 		}
 	}
 }
 
-// last returns the zxid of the cluster's last transaction.
-func (d *day) last() int64 {
+// lastZxid returns the zxid of the cluster's last transaction.
+func (d *day) lastZxid() int64 {
 	d.t.Helper()
 	var at struct {
 		Observed hbasemodel.Observed `json:"observed"`
 	}
-	d.read(&at, append([]string{"replication"}, d.present...)...) // unlike most commands, it reads the queues, too
+	d.read(&at, append([]string{"replication"}, d.presentFlags...)...) // unlike most commands, it reads the queues, too
 	return at.Observed.Zxid
 }
 
@@ -111,16 +112,16 @@ func (d *day) last() int64 {
 func (d *day) ask(args ...string) any {
 	d.t.Helper()
 	if args[0] == "doctor" {
-		return d.wrong(args)
+		return d.findings(args)
 	}
-	var told any
-	d.read(&told, args...)
-	return timeless(told)
+	var response any
+	d.read(&response, args...)
+	return withoutTimes(response)
 }
 
-// wrong returns the doctor's findings, including pending ones, which have not lasted long enough to
+// findings returns the doctor's findings, including pending ones, which have not lasted long enough to
 // be reported. A command that has just connected cannot know how long they have lasted.
-func (d *day) wrong(args []string) any {
+func (d *day) findings(args []string) any {
 	d.t.Helper()
 	var found struct{ Rows, Pending []doctor.Anomaly }
 	d.read(&found, args...)
@@ -139,10 +140,10 @@ func (d *day) wrong(args []string) any {
 	return all
 }
 
-// timeless removes from an answer the time at which it was given, the terms, which ZooKeeper does not have, and the
+// withoutTimes removes from an answer the time at which it was given, the terms, which ZooKeeper does not have, and the
 // time since which a table or hbase:meta has been in its state, which a command that has just connected cannot know.
-func timeless(told any) any {
-	switch told := told.(type) {
+func withoutTimes(response any) any {
+	switch told := response.(type) {
 	case map[string]any:
 		if told["state"] != nil {
 			delete(told, "since")
@@ -151,22 +152,22 @@ func timeless(told any) any {
 			if name == "observed" || name == "state" || name == "terms" {
 				delete(told, name)
 			} else {
-				timeless(value)
+				withoutTimes(value)
 			}
 		}
 	case []any:
 		for _, value := range told {
-			timeless(value)
+			withoutTimes(value)
 		}
 	}
-	return told
+	return response
 }
 
 // read runs a command, and decodes its answer.
 func (d *day) read(answer any, args ...string) {
 	d.t.Helper()
 	out, err := d.run(append(args, "-o", "json")...)
-	if err == nil || errors.As(err, new(cli.ExitCode)) || args[0] == "procedures" { // HBase 2.6 does not tell those
+	if err == nil || errors.As(err, new(cli.ExitCode)) || args[0] == "procedures" { // HBase 2.6 reports none
 		err = json.Unmarshal([]byte(out), answer)
 	}
 	if err != nil {
@@ -185,9 +186,9 @@ func (d *day) run(args ...string) (string, error) {
 	return out.String(), err
 }
 
-// allDecodes fails unless everything that HBase has written decodes. It replays the member's history, because a
+// expectAllDecodes fails unless everything that HBase has written decodes. It replays the member's history, because a
 // client would miss short-lived values.
-func (d *day) allDecodes() {
+func (d *day) expectAllDecodes() {
 	d.flushHistory()
 	history, err := replay.New(replay.Options{Dir: filepath.Join(d.member.DataDir(), "history"), Roots: []string{parent}})
 	d.must(err)
@@ -196,7 +197,7 @@ func (d *day) allDecodes() {
 	ended := make(chan error, 1)
 	go func() { ended <- history.Follow(ctx, sink) }()
 	defer cancel()
-	poll.Until(d.t, patience, "the end of the history", history.There)
+	poll.Until(d.t, waitLimit, "the end of the history", history.There)
 	cancel()
 	err = <-ended
 	if !errors.Is(err, context.Canceled) || !sink.sawDropped || len(sink.empty) > 0 {

@@ -55,7 +55,7 @@ func (s *scene) users() {
 	}
 	theirs, err := s.java.Regions(s.t.Context(), table)
 	s.must(err)
-	for _, whom := range [][]string{s.present, {"--admin", h.AdminAddr()}} {
+	for _, whom := range [][]string{s.presentFlags, {"--admin", h.AdminAddr()}} {
 		ask := func(v any, args ...string) string {
 			s.t.Helper()
 			text := s.command(h.Binary(), append(args, whom...)...)

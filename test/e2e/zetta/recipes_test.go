@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// Both recipes of the README give a cluster in which the doctor finds no problem.
+// TestRecipesAreHealthy checks that both recipes in the README yield a cluster that the doctor finds healthy.
 func TestRecipesAreHealthy(t *testing.T) {
 	suite.In(t, suite.HBase)
 	s := raiseServers(t)

@@ -18,7 +18,7 @@ const downtime = 20 * time.Second
 // child is a process that the user may kill.
 type child struct {
 	title   string         // such as "master localhost:16000"
-	pidFile string         // for the command pid; it has the name that hquorum's commands print
+	pidFile string         // read by the pid command; named as hquorum's commands name the process
 	process **peer.Process // a restart replaces it
 }
 
@@ -52,16 +52,16 @@ func (d *demo) supervise(ctx context.Context, c child) {
 			return
 		case <-(*c.process).Done():
 		}
-		d.say("%s has died, and starts again in %v", c.title, downtime)
+		d.log("%s has died, and starts again in %v", c.title, downtime)
 		err := c.restart(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			d.say("%s cannot start again: %v", c.title, err)
+			d.log("%s cannot start again: %v", c.title, err)
 			return
 		}
-		d.say("%s has started again", c.title)
+		d.log("%s has started again", c.title)
 	}
 }
 

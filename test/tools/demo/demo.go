@@ -22,16 +22,16 @@ type demo struct {
 	out    io.Writer
 	quorum string // host:port,…; empty until hquorum has been started
 	stay   bool
-	moves  bool // from a ZooKeeper
-	three  bool // members
+	moves  bool // start on a ZooKeeper, and move to hquorum
+	three  bool // start three members instead of one server
 
 	begun   time.Time
 	parent  string          // HBase's znode in the quorum
 	dir     string          // holds everything that the demo writes
-	binary  string          // of hquorum
+	binary  string          // the path of hquorum
 	servers []*peer.Hquorum // none on somebody else's quorum
 	cluster *peer.HBase
-	// zookeepers are those that are moved from.
+	// zookeepers are the servers that hquorum replaces, if moves is set.
 	zookeepers []*peer.ZooKeeper
 }
 
@@ -83,11 +83,11 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if !d.stay {
 		return nil
 	}
-	return d.play(ctx)
+	return d.runTour(ctx)
 }
 
-// play prints the tour, and restarts whatever the user kills until ctx ends.
-func (d *demo) play(ctx context.Context) error {
+// runTour prints the tour, and restarts whatever the user kills until ctx ends.
+func (d *demo) runTour(ctx context.Context) error {
 	if len(d.servers) > 0 { // only the shutdown on somebody else's quorum still needs that JVM
 		if err := d.closeClient(ctx); err != nil {
 			return err
@@ -114,42 +114,42 @@ func (d *demo) play(ctx context.Context) error {
 	return nil
 }
 
-// stop ends everything and removes what it wrote, unless the demo failed by itself: then the logs stay.
+// stop ends all processes and removes the demo's files. After a failure other than an interruption, it keeps the logs.
 func (d *demo) stop(failure error) error {
-	var problems []error
+	var errs []error
 	guest := len(d.servers) == 0 && d.parent != "" && !d.moves // on somebody else's quorum
 	if d.cluster != nil {
-		d.say("stopping HBase")
+		d.log("stopping HBase")
 		if guest && failure == nil && len(d.cluster.Alive()) == len(d.cluster.Servers) { // a crash would raise alarms
-			problems = append(problems, d.cluster.Shutdown(context.Background(), time.Minute))
+			errs = append(errs, d.cluster.Shutdown(context.Background(), time.Minute))
 		}
-		problems = append(problems, d.cluster.KillAll())
+		errs = append(errs, d.cluster.KillAll())
 	}
 	for _, z := range d.zookeepers {
-		problems = append(problems, z.Stop())
+		errs = append(errs, z.Stop())
 	}
 	for _, s := range d.servers {
-		problems = append(problems, s.Kill())
+		errs = append(errs, s.Kill())
 	}
 	if guest {
-		d.say("removing %s from the quorum", d.parent)
-		problems = append(problems, d.removeZnodes())
+		d.log("removing %s from the quorum", d.parent)
+		errs = append(errs, d.removeZnodes())
 	}
 	if os.Remove(d.dir) == nil { // nothing has been written yet
-		return errors.Join(problems...)
+		return errors.Join(errs...)
 	}
 	if failure != nil && !errors.Is(failure, errInterrupted) {
-		return errors.Join(append(problems, fmt.Errorf("the logs are kept in %s", d.dir))...)
+		return errors.Join(append(errs, fmt.Errorf("the logs are kept in %s", d.dir))...)
 	}
-	if err := errors.Join(append(problems, os.RemoveAll(d.dir))...); err != nil {
+	if err := errors.Join(append(errs, os.RemoveAll(d.dir))...); err != nil {
 		return err
 	}
-	d.say("stopped, and removed %s", d.dir)
+	d.log("stopped, and removed %s", d.dir)
 	return nil
 }
 
-func (d *demo) progress(line string) { d.say("%s", line) }
+func (d *demo) progress(line string) { d.log("%s", line) }
 
-func (d *demo) say(format string, args ...any) {
+func (d *demo) log(format string, args ...any) {
 	_, _ = fmt.Fprintf(d.out, "%6.1f s  %s\n", time.Since(d.begun).Seconds(), fmt.Sprintf(format, args...))
 }

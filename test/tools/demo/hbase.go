@@ -25,7 +25,7 @@ func (d *demo) startHBase(ctx context.Context, version peer.HBaseVersion) error 
 	if err != nil {
 		return err
 	}
-	d.say("starting HBase %s: two masters, two region servers, hbase.zookeeper.quorum=%s", version, d.quorum)
+	d.log("starting HBase %s: two masters, two region servers, hbase.zookeeper.quorum=%s", version, d.quorum)
 	d.cluster, err = peer.StartHBase(ctx, peer.HBaseOptions{
 		Version: version, Quorum: d.quorum, Masters: 2, RegionServers: 2, Ports: ports,
 		Dir: filepath.Join(d.dir, "hbase"), SessionTimeout: sessionTimeout,
@@ -41,7 +41,7 @@ func (d *demo) startHBase(ctx context.Context, version peer.HBaseVersion) error 
 	if err := client.Create(ctx, table, family); err != nil {
 		return err
 	}
-	d.say("HBase's Java client has created the table %s with the column family %s", table, family)
+	d.log("HBase's Java client has created the table %s with the column family %s", table, family)
 	return d.putAndGet(ctx, "java", "Hello from Java")
 }
 
@@ -62,7 +62,7 @@ func (d *demo) putAndGet(ctx context.Context, row, value string) error {
 	if got != value {
 		return fmt.Errorf("HBase read %q in row %s; want %q", got, row, value)
 	}
-	d.say("it has put row %q, and got it back: %s = %q", row, column, got)
+	d.log("it has put row %q, and got it back: %s = %q", row, column, got)
 	return nil
 }
 

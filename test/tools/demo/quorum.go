@@ -38,16 +38,16 @@ func (d *demo) startQuorum(ctx context.Context) error {
 		addresses = append(addresses, s.Addr())
 	}
 	d.quorum, d.parent = strings.Join(addresses, ","), "/hbase"
-	if d.displaced() {
-		d.say("port %d is taken, so the demo uses another one", clientPort)
+	if d.clientPortTaken() {
+		d.log("port %d is taken, so the demo uses another one", clientPort)
 	}
-	d.say("hquorum serves ZooKeeper's protocol on %s, and keeps its data in an embedded etcd", d.quorum)
+	d.log("hquorum serves ZooKeeper's protocol on %s, and keeps its data in an embedded etcd", d.quorum)
 	d.showDashboard(ctx)
 	return nil
 }
 
-// displaced reports whether the demo's own quorum would have taken the usual port, if that had been free.
-func (d *demo) displaced() bool {
+// clientPortTaken reports whether the demo's own quorum had to use another port, because the usual one was taken.
+func (d *demo) clientPortTaken() bool {
 	return len(d.servers) > 0 && !d.moves && d.servers[0].Addr() != usualQuorum
 }
 
@@ -56,14 +56,14 @@ func dashboard(s *peer.Hquorum) string { return "http://" + s.AdminAddr() + "/" 
 // showDashboard prints the dashboard's address, and opens it if this machine has a desktop.
 func (d *demo) showDashboard(ctx context.Context) {
 	url := dashboard(d.servers[0])
-	d.say("its dashboard: %s", url)
+	d.log("its dashboard: %s", url)
 	if os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "" {
 		return
 	}
 	go exec.CommandContext(ctx, "xdg-open", url).Run() //nolint:errcheck // the user has the address in any case
 }
 
-// checkQuorum takes the quorum that somebody else runs.
+// checkQuorum checks that the quorum given by --quorum responds, and chooses a new parent znode in it.
 func (d *demo) checkQuorum() error {
 	if _, _, err := net.SplitHostPort(d.quorum); err != nil {
 		return fmt.Errorf("--quorum %s: want host:port: %w", d.quorum, err)
@@ -72,11 +72,11 @@ func (d *demo) checkQuorum() error {
 		return fmt.Errorf("--quorum %s: nothing answers there: %w", d.quorum, err)
 	}
 	d.parent = "/hbase-demo-" + strconv.FormatInt(d.begun.Unix(), 36) // never the znodes of another cluster
-	d.say("using the quorum at %s", d.quorum)
+	d.log("using the quorum at %s", d.quorum)
 	return nil
 }
 
-// removeZnodes leaves somebody else's quorum as it was.
+// removeZnodes deletes the demo's znodes from a quorum that the demo does not own.
 func (d *demo) removeZnodes() error {
 	client, _, err := zk.Connect([]string{d.quorum}, 10*time.Second, zk.WithLogInfo(false))
 	if err != nil {
@@ -111,13 +111,13 @@ func (d *demo) startZooKeeper(ctx context.Context) (err error) {
 		return err
 	}
 	d.quorum, d.parent = d.zookeepers[0].Addr(), "/hbase"
-	d.say("a ZooKeeper %s serves on %s", peer.ZooKeeperVersion, d.quorum)
+	d.log("a ZooKeeper %s serves on %s", peer.ZooKeeperVersion, d.quorum)
 	return nil
 }
 
 // move replaces the ZooKeeper with hquorum while HBase runs.
 func (d *demo) move(ctx context.Context) error {
-	d.say("hquorum join --zk %s: it copies the ZooKeeper, and follows it", d.quorum)
+	d.log("hquorum join --zk %s: it copies the ZooKeeper, and follows it", d.quorum)
 	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
 		Binary: d.binary, Dir: filepath.Join(d.dir, "n0"), Addr: d.quorum, Join: []string{d.quorum},
 		Admin: true, AdminAddr: addressIfFree(adminPort),
@@ -127,11 +127,11 @@ func (d *demo) move(ctx context.Context) error {
 	}
 	d.servers = []*peer.Hquorum{server}
 	d.showDashboard(ctx)
-	d.say("hquorum move, and kill -9 of the ZooKeeper when it says so:")
+	d.log("hquorum move, and kill -9 of the ZooKeeper when it says so:")
 	logs := filepath.Join(d.zookeepers[0].Dir, "data")
 	if err := server.Move(ctx, d.zookeepers, d.progress, "--logs", logs); err != nil {
 		return err
 	}
-	d.say("HBase and its Java client carry on, and none of their processes was restarted")
+	d.log("HBase and its Java client carry on, and none of their processes was restarted")
 	return d.putAndGet(ctx, "moved", "Hello after the move")
 }

@@ -64,12 +64,12 @@ func (d *demo) printTour() error {
 		target = "HQUORUM_ADMIN=" + strings.Join(admins, ",")
 		line("The dashboard: %s", strings.Join(dashboards, " or "))
 	}
-	if d.displaced() {
+	if d.clientPortTaken() {
 		line("Port %d is taken. Where the README or an example names it, use %s.", clientPort, d.servers[0].Addr())
 	}
 	line("\nPaste this tour into another terminal, one step at a time. Begin with:")
 	checkout = strings.TrimSuffix(checkout, "/test") // after go -C test run
-	line("     cd %s; export PATH=%s:$PATH", textfmt.ShellQuote(checkout), textfmt.ShellQuote(d.commands()))
+	line("     cd %s; export PATH=%s:$PATH", textfmt.ShellQuote(checkout), textfmt.ShellQuote(d.binDir()))
 	line("     unset HQUORUM_ZK HQUORUM_ADMIN; export %s", target)
 	for i, s := range d.steps() {
 		line("%d. %s\n     %s", i+1, s.text, s.command)
@@ -83,7 +83,7 @@ func (d *demo) printTour() error {
 //go:embed pid.sh
 var pidScript []byte
 
-func (d *demo) commands() string { return filepath.Join(d.dir, "bin") }
+func (d *demo) binDir() string { return filepath.Join(d.dir, "bin") }
 
 // installCommands writes the programs of the tour: hquorum, pid and client.
 func (d *demo) installCommands(ctx context.Context) error {
@@ -101,9 +101,9 @@ func (d *demo) installCommands(ctx context.Context) error {
 		return err
 	}
 	return errors.Join(
-		os.Mkdir(d.commands(), 0o755),
-		os.Symlink(binary, filepath.Join(d.commands(), "hquorum")),
-		os.WriteFile(filepath.Join(d.commands(), "pid"), pidScript, 0o755),
-		os.WriteFile(filepath.Join(d.commands(), "client"), []byte(client), 0o755),
+		os.Mkdir(d.binDir(), 0o755),
+		os.Symlink(binary, filepath.Join(d.binDir(), "hquorum")),
+		os.WriteFile(filepath.Join(d.binDir(), "pid"), pidScript, 0o755),
+		os.WriteFile(filepath.Join(d.binDir(), "client"), []byte(client), 0o755),
 	)
 }

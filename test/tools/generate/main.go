@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// options put the code into OUT itself, not below it by the package's import path.
+// options make protoc-gen-go write directly into OUT, instead of a subdirectory named after the import path.
 const options = "module=github.com/hquorum/hquorum/internal/hbase/pb"
 
 func main() {

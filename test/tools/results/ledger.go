@@ -16,13 +16,14 @@ import (
 	"time"
 )
 
-// The results. A test that skips because the machine lacks something has not passed.
+// The possible results. lacks means that a test was skipped because the machine lacks something, which is not a pass.
 const pass, fail, lacks = "pass", "fail", "lacks"
 
-// dirty is the suffix of a commit whose checkout had changes. Nothing counts as passed on it.
+// dirty is the suffix of a commit whose checkout had uncommitted changes. No result counts on such a commit.
 const dirty = "-dirty"
 
-// Result is that of a test, of a package if Test is empty, and of the suite if Package is empty too.
+// Result is the result of one test. If Test is empty, it is the result of a package, and if Package is empty too, of
+// the whole suite.
 type Result struct {
 	Time    time.Time `json:"time"`
 	Commit  string    `json:"commit"`
@@ -32,11 +33,12 @@ type Result struct {
 	Result  string    `json:"result"`
 	Seed    string    `json:"seed"`
 	Seconds float64   `json:"seconds"`
-	// Partial means that the run selected tests, or had flags or a binary of its own. Only its failures count.
+	// Partial means that the run selected only some tests, or used extra flags or another binary. Only its failures
+	// count.
 	Partial bool `json:"partial,omitempty"`
 }
 
-// ledger has all results, the oldest first.
+// ledger holds all results, the oldest first.
 type ledger []Result
 
 func load(file string) (all ledger, err error) {
@@ -53,8 +55,8 @@ func load(file string) (all ledger, err error) {
 	return all, err
 }
 
-// counting returns the results of a suite that say something about a commit.
-func (l ledger) counting(suite, commit string) (all ledger) {
+// relevant returns the results of a suite that count for a commit.
+func (l ledger) relevant(suite, commit string) (all ledger) {
 	for _, r := range l {
 		if r.Suite == suite && r.Commit == commit && !strings.HasSuffix(commit, dirty) &&
 			(!r.Partial || r.Result == fail) {
@@ -64,16 +66,16 @@ func (l ledger) counting(suite, commit string) (all ledger) {
 	return all
 }
 
-// standing is how far a suite has come on a commit.
-type standing struct {
+// suiteState is the progress of a suite on a commit.
+type suiteState struct {
 	result   string // the latest; empty if the suite has never ended
 	began    bool
 	failures []string // the tests that have ever failed
 	seconds  float64
 }
 
-func (l ledger) standing(suite, commit string) (s standing) {
-	for _, r := range l.counting(suite, commit) {
+func (l ledger) state(suite, commit string) (s suiteState) {
+	for _, r := range l.relevant(suite, commit) {
 		s.began = true
 		if r.Package == "" || r.Result == fail {
 			s.result = r.Result
@@ -81,7 +83,7 @@ func (l ledger) standing(suite, commit string) (s standing) {
 		if r.Package == "" && !r.Partial {
 			s.seconds += r.Seconds
 		}
-		// A test fails with its subtests, and a package or a suite with its tests. Name only the first of those.
+		// A failed subtest also fails its test, its package and the suite. List only the innermost failure.
 		within := func(f string) bool { return r.Test == "" || strings.HasPrefix(f, r.Test+"/") }
 		if r.Result == fail && !slices.ContainsFunc(s.failures, within) {
 			s.failures = append(s.failures, cmp.Or(r.Test, r.Package, suite)+" (seed "+r.Seed+")")
@@ -90,12 +92,12 @@ func (l ledger) standing(suite, commit string) (s standing) {
 	return s
 }
 
-// resume returns a line for each package that has not passed on a commit. After the package comes a pattern for
-// go test -skip, if some of its tests have passed.
+// resume returns a line for each package that has not passed on a commit. If some of its tests have passed, the
+// package's name is followed by a pattern for go test -skip.
 func (l ledger) resume(suite, commit string, packages []string) string {
 	passed := map[string]map[string]bool{} // by package and test; the latest result counts
 	blamed := map[string]bool{}            // packages in which a test has just failed
-	for _, r := range l.counting(suite, commit) {
+	for _, r := range l.relevant(suite, commit) {
 		if passed[r.Package] == nil {
 			passed[r.Package] = map[string]bool{}
 		}
@@ -134,7 +136,7 @@ func (l ledger) status(out io.Writer, suites []string, commit string, history []
 	table, missing := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), 0
 	_, _ = fmt.Fprintln(table, "SUITE\tON THIS COMMIT\tTOOK\tLAST PASSED\tFAILURES ON THIS COMMIT") // see Flush
 	for _, suite := range suites {
-		s, took, last := l.standing(suite, commit), "", "never"
+		s, took, last := l.state(suite, commit), "", "never"
 		if s.result != pass {
 			missing++
 		}
@@ -142,7 +144,7 @@ func (l ledger) status(out io.Writer, suites []string, commit string, history []
 			took = (time.Duration(s.seconds) * time.Second).String()
 		}
 		if i := slices.IndexFunc(history, func(c string) bool {
-			return ended[c] && l.standing(suite, c).result == pass
+			return ended[c] && l.state(suite, c).result == pass
 		}); i >= 0 {
 			last = short(history[i]) + " (HEAD" + strings.TrimSuffix(fmt.Sprint("~", i), "~0") + ")"
 		}

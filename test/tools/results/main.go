@@ -5,7 +5,7 @@
 //	results record SUITE         copies the events of go test -json from stdin to stdout, and records them
 //	results end SUITE RESULT     records the result of the suite: pass, fail or lacks
 //	results missing SUITE...     prints the suites that have not passed on this commit
-//	results resume SUITE         reads packages; prints those that have not passed, each with its tests that have
+//	results resume SUITE         reads packages; prints those that have not passed, with their passed tests
 //	results status SUITE...      prints a table, and fails unless all suites have passed on this commit
 //
 // record and end read these variables: RUN_COMMIT is the output of "results commit" at the start of the suite, RUN_SEED
@@ -23,7 +23,7 @@ import (
 	"time"
 )
 
-// ledgerFile has one Result a line. It only ever grows.
+// ledgerFile holds one Result per line, and is append-only.
 const ledgerFile = ".reports/results.jsonl"
 
 var errUsage = errors.New("usage: results commit | record SUITE | end SUITE RESULT | resume SUITE | " +
@@ -54,7 +54,7 @@ func run(args []string) error {
 	switch now, suites := commit(), args[1:]; args[0] {
 	case "missing":
 		for _, suite := range suites {
-			if all.standing(suite, now).result != pass {
+			if all.state(suite, now).result != pass {
 				fmt.Println(suite)
 			}
 		}
@@ -90,7 +90,7 @@ func write(suite string, result []string) error {
 	return r.add(event{Action: result[0], Elapsed: seconds})
 }
 
-// commit names the state of the checkout. New files make it dirty, too.
+// commit returns the hash of HEAD, with the suffix dirty if the checkout has changes or untracked files.
 func commit() string {
 	head := strings.TrimSpace(git("rev-parse", "HEAD"))
 	if head == "" || git("--no-optional-locks", "status", "--porcelain") != "" {

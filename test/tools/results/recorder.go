@@ -15,8 +15,8 @@ type event struct {
 	Elapsed                       float64
 }
 
-// lackWords are what suite.Lacks prints.
-const lackWords = ": the machine lacks something: "
+// lackMarker is the text that suite.Lacks prints.
+const lackMarker = ": the machine lacks something: "
 
 // recorder turns the events of one run of a suite into results.
 type recorder struct {
@@ -39,7 +39,7 @@ func (r *recorder) follow(in io.Reader, out io.Writer) error {
 		if json.Unmarshal(lines.Bytes(), &e) != nil || e.Package == "" {
 			continue // the compiler's output
 		}
-		if strings.Contains(e.Output, lackWords) {
+		if strings.Contains(e.Output, lackMarker) {
 			for test := e.Test; test != "."; test = path.Dir(test) { // its parents have not passed either
 				r.lacking[[2]string{e.Package, test}] = true
 			}

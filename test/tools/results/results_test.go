@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// bench is a checkout at a commit, with its ledger.
-type bench struct {
+// fixture is a checkout at a commit, with its ledger.
+type fixture struct {
 	*testing.T
 	commit string
 	clock  time.Time
@@ -20,7 +20,7 @@ type bench struct {
 }
 
 // run records a run of the suite s. A step is "ACTION PACKAGE TEST", "end RESULT", or "edit" for a changed checkout.
-func (b *bench) run(partial bool, steps ...string) {
+func (b *fixture) run(partial bool, steps ...string) {
 	b.Helper()
 	r := &recorder{
 		ledger: &b.ledger, run: Result{Suite: "s", Commit: b.commit, Seed: "7", Partial: partial},
@@ -39,7 +39,8 @@ func (b *bench) run(partial bool, steps ...string) {
 			b.must(flush())
 			err = r.add(event{Action: words[1], Elapsed: 90})
 		case "lack":
-			err = json.NewEncoder(&events).Encode(event{"output", words[1], words[2], "a.go:1" + lackWords + "root", 0})
+			err = json.NewEncoder(&events).Encode(event{"output", words[1], words[2], "a.go:1" + lackMarker + "root",
+				0})
 		default:
 			err = json.NewEncoder(&events).Encode(event{Action: words[0], Package: words[1], Test: words[2]})
 		}
@@ -48,7 +49,7 @@ func (b *bench) run(partial bool, steps ...string) {
 	b.must(flush())
 }
 
-func (b *bench) must(err error) {
+func (b *fixture) must(err error) {
 	b.Helper()
 	if err != nil {
 		b.Fatal(err)
@@ -56,7 +57,7 @@ func (b *bench) must(err error) {
 }
 
 // want checks the suite's row of the status, and what is left to run of the packages p and q.
-func (b *bench) want(row, left string) {
+func (b *fixture) want(row, left string) {
 	b.Helper()
 	file := filepath.Join(b.TempDir(), "results")
 	b.must(os.WriteFile(file, append(b.ledger.Bytes(), `{"time":"half a li`...), 0o600))
@@ -74,20 +75,20 @@ func (b *bench) want(row, left string) {
 	}
 }
 
-var whole = []string{"pass p A", "skip p Other", "pass p", "pass q B", "pass q", "end pass"}
+var passingRun = []string{"pass p A", "skip p Other", "pass p", "pass q B", "pass q", "end pass"}
 
 func TestResultBelongsToItsCommit(t *testing.T) {
-	b := &bench{T: t, commit: "old"}
+	b := &fixture{T: t, commit: "old"}
 	b.want("s not run never", "p\nq\n")
-	b.run(false, whole...)
+	b.run(false, passingRun...)
 	b.commit = "new"
 	b.want("s not run old (HEAD~1)", "p\nq\n")
-	b.run(false, whole...)
+	b.run(false, passingRun...)
 	b.want("s passed 1m30s new (HEAD)", "")
 }
 
 func TestInterruptedRunContinues(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
+	b := &fixture{T: t, commit: "new"}
 	b.run(false, "pass p A", "pass p", "pass q B", "pass q C", "pass q D/first")
 	b.want("s interrupted never", "q ^(B|C)$\n")
 	b.run(false, "pass q D/first", "pass q D", "pass q", "end pass")
@@ -95,7 +96,7 @@ func TestInterruptedRunContinues(t *testing.T) {
 }
 
 func TestFailureStaysOnRecord(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
+	b := &fixture{T: t, commit: "new"}
 	b.run(false, "pass p A", "fail p B/x", "fail p B", "fail p", "pass q", "end fail")
 	b.want("s FAILED 1m30s never B/x (seed 7)", "p ^(A)$\n")
 	b.run(false, "pass p B", "pass p", "end pass")
@@ -103,30 +104,30 @@ func TestFailureStaysOnRecord(t *testing.T) {
 }
 
 func TestPackageThatFailsByItselfRunsWhole(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
+	b := &fixture{T: t, commit: "new"}
 	b.run(false, "pass p A", "fail p", "pass q", "end fail")
 	b.want("s FAILED 1m30s never p (seed 7)", "p\n")
 }
 
 func TestPartialRunProvesOnlyFailures(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
-	b.run(true, whole...)
+	b := &fixture{T: t, commit: "new"}
+	b.run(true, passingRun...)
 	b.want("s not run never", "p\nq\n")
-	b.run(false, whole...)
+	b.run(false, passingRun...)
 	b.run(true, "fail q B/x", "fail q B", "fail q", "end fail")
 	b.want("s FAILED 1m30s never B/x (seed 7)", "q\n")
 }
 
 func TestLackIsNoPass(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
+	b := &fixture{T: t, commit: "new"}
 	b.run(false, "pass p A", "lack p B/x", "skip p B/x", "pass p B", "pass p", "pass q", "end lacks")
 	b.want("s the machine lacks something 1m30s never", "p ^(A)$\n")
 }
 
 func TestDirtyCheckoutProvesNothing(t *testing.T) {
-	b := &bench{T: t, commit: "new"}
+	b := &fixture{T: t, commit: "new"}
 	b.run(false, "pass p A", "edit", "pass p", "pass q", "end pass")
-	b.run(false, whole...)
+	b.run(false, passingRun...)
 	b.want("s not run never", "p\nq\n")
 	b.commit = "new"
 	b.want("s interrupted never", "p ^(A)$\nq\n")

@@ -25,7 +25,7 @@ import (
 // bench holds the settings that all runs share.
 type bench struct {
 	timeout time.Duration
-	blow    syscall.Signal // the signal that the servers receive
+	signal  syscall.Signal // the signal that the servers receive
 	setups  []setup
 	rounds  int
 	only    *regexp.Regexp
@@ -34,14 +34,14 @@ type bench struct {
 }
 
 func main() {
-	b := bench{blow: syscall.SIGKILL, setups: setups}
+	b := bench{signal: syscall.SIGKILL, setups: setups}
 	pflag.IntVar(&b.rounds, "rounds", 3, "how often each is measured, in turns")
 	hang := pflag.Bool("hang", false, "have the servers hang (SIGSTOP) instead, where nothing cleans up or restarts")
 	only := pflag.String("only", "", "measure only the rows that match this regular expression, such as vanishes")
 	pflag.StringVar(&b.hdfs, "hdfs", "short", "HDFS's timeouts when a machine vanishes: default, advised or short")
 	pflag.DurationVar(&b.timeout, "timeout", 90*time.Second, "HBase's session timeout (zookeeper.session.timeout)")
 	if pflag.Parse(); *hang {
-		b.blow, b.setups = syscall.SIGSTOP, setups[:2]
+		b.signal, b.setups = syscall.SIGSTOP, setups[:2]
 	}
 	var err error
 	b.only, err = regexp.Compile(*only)
@@ -68,7 +68,7 @@ func (b *bench) run() (err error) {
 	}
 	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "\tthe master knows\tregions are open\tlongest put\tthe next master answers\tload average")
-	if err = b.compare(ctx, out, b.blow.String(), b.setups, b.measure); err == nil && b.blow == syscall.SIGKILL {
+	if err = b.compare(ctx, out, b.signal.String(), b.setups, b.measure); err == nil && b.signal == syscall.SIGKILL {
 		fault := "with " + b.hdfs + " HDFS timeouts, the machine vanishes"
 		err = b.compare(ctx, out, fault, vanishingSetups, b.measureVanishing)
 	}
@@ -93,7 +93,7 @@ func (b *bench) compare(
 			if err != nil {
 				return fmt.Errorf("%s: %w", row, err)
 			}
-			for _, took := range []time.Duration{r.known, r.open, r.put, r.master} {
+			for _, took := range []time.Duration{r.detected, r.open, r.put, r.master} {
 				if row += "\t"; took > 0 {
 					row += fmt.Sprintf("%.1f s", took.Seconds())
 				}
@@ -119,7 +119,7 @@ func (b *bench) measure(ctx context.Context, s setup, name string) (r result, er
 		return r, err
 	}
 	defer func() { err = errors.Join(err, stopQuorum()) }()
-	t := trial{blow: b.blow, help: s.help}
+	t := trial{signal: b.signal, aid: s.aid}
 	t.cluster, err = peer.StartHBase(ctx, peer.HBaseOptions{
 		Version:        peer.HBase26,
 		Quorum:         address,

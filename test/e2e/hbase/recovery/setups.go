@@ -16,16 +16,16 @@ import (
 type setup struct {
 	name   string
 	quorum quorum
-	help   help // nil for no action
+	aid    aid // nil for no action
 }
 
 // quorum starts a quorum at an IP address of this machine.
 type quorum func(ctx context.Context, ip string) (address string, stop func() error, err error)
 
-// help is called as soon as a server's process has exited. name is the server's name.
-type help func(ctx context.Context, cluster *peer.HBase, dead *peer.HBaseServer, name string) error
+// aid is called as soon as a server's process has exited. name is the server's name.
+type aid func(ctx context.Context, cluster *peer.HBase, dead *peer.HBaseServer, name string) error
 
-// setups lists the setups to compare. The first two have no help.
+// setups lists the setups to compare. The first two have no aid.
 var setups = []setup{
 	{"hquorum", hquorums(), nil},
 	{"ZooKeeper alone", zooKeeper, nil},
@@ -36,7 +36,7 @@ var setups = []setup{
 // vanishingSetups lists the setups to compare when a machine vanishes, on which no script can run.
 var vanishingSetups = []setup{{"hquorum, 10 s", hquorums("--unreachable-timeout", "10s"), nil}, setups[1], setups[0]}
 
-// hquorums starts three members, so that a verdict requires them to consult each other.
+// hquorums starts three members, so that they have to consult each other to detect a crash.
 func hquorums(args ...string) quorum {
 	return func(ctx context.Context, ip string) (string, func() error, error) {
 		members, err := peer.StartHquorumCluster(ctx, 3, peer.HquorumOptions{Host: ip, Args: args, Progress: progress})
@@ -76,8 +76,8 @@ func cleanUp(ctx context.Context, cluster *peer.HBase, dead *peer.HBaseServer, n
 	}
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), "HBASE_ZNODE_FILE="+file)
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("the clean-up: %w: %s", err, said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("the clean-up: %w: %s", err, output)
 	}
 	return nil
 }

@@ -16,23 +16,23 @@ import (
 
 const (
 	table, family, column = "t", "cf", "cf:a"
-	// patience covers a session timeout plus HBase's own recovery, with HDFS's default timeouts.
-	patience = 10 * time.Minute
+	// waitLimit covers a session timeout plus HBase's own recovery, with HDFS's default timeouts.
+	waitLimit = 10 * time.Minute
 )
 
 // trial is a cluster that loses servers.
 type trial struct {
 	cluster *peer.HBase
 	client  *peer.Driver
-	blow    syscall.Signal
-	help    help
-	delay   time.Duration             // between the start of the load and the blow
-	unplug  func(server string) error // if set, it is called just before the blow
+	signal  syscall.Signal
+	aid     aid
+	delay   time.Duration             // between the start of the load and the signal
+	unplug  func(server string) error // if set, it is called just before the signal
 }
 
-// result holds the times from the signal until the master knew of the loss, until the region was
-// open elsewhere, and until the next master answered. put is the longest wait of a put.
-type result struct{ known, open, put, master time.Duration }
+// result holds the times from the signal until the master detected the loss, until the region was open elsewhere, and
+// until the next master responded. put is the longest wait of a put.
+type result struct{ detected, open, put, master time.Duration }
 
 // loseRegionServer takes down a table's server during a load of puts. That server does not host hbase:meta.
 func (t *trial) loseRegionServer(ctx context.Context) (r result, err error) {
@@ -40,28 +40,28 @@ func (t *trial) loseRegionServer(ctx context.Context) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	if err := errors.Join(t.client.StartLoad(ctx, table, column), t.acknowledged(ctx, 1000)); err != nil {
+	if err := errors.Join(t.client.StartLoad(ctx, table, column), t.awaitAcks(ctx, 1000)); err != nil {
 		return r, err
 	}
 	if err := timeouts.Sleep(ctx, t.delay); err != nil {
 		return r, err
 	}
-	err = t.strike(ctx, victim, func(ctx context.Context, struck time.Time) error {
+	err = t.takeDown(ctx, victim, func(ctx context.Context, signaledAt time.Time) error {
 		err := until(ctx, "the master to know", func(ctx context.Context) (bool, error) {
 			status, err := t.client.Status(ctx)
 			return !slices.Contains(status.RegionServers, victim), err
 		})
-		if r.known = time.Since(struck); err != nil {
+		if r.detected = time.Since(signaledAt); err != nil {
 			return err
 		}
 		err = until(ctx, "the region to open", func(ctx context.Context) (bool, error) {
 			region, err := t.client.Locate(ctx, table, "")
 			return region.Server != "" && region.Server != victim, err
 		})
-		r.open = time.Since(struck)
+		r.open = time.Since(signaledAt)
 		return err
 	})
-	if err = errors.Join(err, t.acknowledged(ctx, 100)); err != nil {
+	if err = errors.Join(err, t.awaitAcks(ctx, 100)); err != nil {
 		return r, err
 	}
 	load, err := t.client.StopLoad(ctx)
@@ -95,8 +95,8 @@ func (t *trial) loseMaster(ctx context.Context) (took time.Duration, err error) 
 	if err != nil {
 		return 0, err
 	}
-	err = t.strike(ctx, before.Active, func(ctx context.Context, struck time.Time) error {
-		defer func() { took = time.Since(struck) }()
+	err = t.takeDown(ctx, before.Active, func(ctx context.Context, signaledAt time.Time) error {
+		defer func() { took = time.Since(signaledAt) }()
 		return until(ctx, "another active master", func(ctx context.Context) (bool, error) {
 			now, err := t.client.Status(ctx)
 			return now.Active != "" && now.Active != before.Active, err
@@ -105,33 +105,33 @@ func (t *trial) loseMaster(ctx context.Context) (took time.Duration, err error) 
 	return took, err
 }
 
-// strike sends the signal to a server, and calls watch with the time at which it did. The setup's
-// help runs concurrently.
-func (t *trial) strike(ctx context.Context, name string, watch func(context.Context, time.Time) error) error {
+// takeDown sends the signal to a server, and calls watch with the time at which it did. The setup's
+// aid runs concurrently.
+func (t *trial) takeDown(ctx context.Context, name string, watch func(context.Context, time.Time) error) error {
 	server, err := t.cluster.ByName(name)
 	if err != nil {
 		return err
 	}
-	struck := time.Now()
+	signaledAt := time.Now()
 	if t.unplug != nil {
 		if err := t.unplug(name); err != nil {
 			return err
 		}
 	}
-	if err := server.Signal(t.blow); err != nil {
+	if err := server.Signal(t.signal); err != nil {
 		return err
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return watch(ctx, struck) })
-	if t.help != nil {
+	group.Go(func() error { return watch(ctx, signaledAt) })
+	if t.aid != nil {
 		<-server.Done()
-		group.Go(func() error { return t.help(ctx, t.cluster, server, name) })
+		group.Go(func() error { return t.aid(ctx, t.cluster, server, name) })
 	}
 	return group.Wait()
 }
 
-// acknowledged waits until the given number of further rows has been acknowledged.
-func (t *trial) acknowledged(ctx context.Context, rows int) error {
+// awaitAcks waits until the given number of further rows has been acknowledged.
+func (t *trial) awaitAcks(ctx context.Context, rows int) error {
 	before, err := t.client.Load(ctx)
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (t *trial) acknowledged(ctx context.Context, rows int) error {
 // until polls reached until it returns true. Each call is limited to a second, because a client
 // that has lost its master backs off for longer and longer between its own retries.
 func until(ctx context.Context, what string, reached func(context.Context) (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	for {
 		asked, done := context.WithTimeout(ctx, time.Second)

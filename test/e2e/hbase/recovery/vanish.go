@@ -17,8 +17,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// advised holds the settings of "Better Mean Time to Recover" in HBase's reference guide.
-var advised = map[string]string{
+// advisedSettings holds the settings of "Better Mean Time to Recover" in HBase's reference guide.
+var advisedSettings = map[string]string{
 	"hbase.lease.recovery.dfs.timeout":           "23000",
 	"dfs.client.socket-timeout":                  "10000",
 	"dfs.datanode.socket.write.timeout":          "10000",
@@ -32,8 +32,8 @@ var advised = map[string]string{
 // tunings holds the values of --hdfs. With "short", HDFS gives up on a DataNode before hquorum ends the session.
 var tunings = map[string]map[string]string{
 	"default": nil,
-	"advised": advised,
-	"short": merged(advised, map[string]string{
+	"advised": advisedSettings,
+	"short": merged(advisedSettings, map[string]string{
 		"dfs.heartbeat.interval":               "1",
 		"dfs.namenode.stale.datanode.interval": "5000",
 		"dfs.client.socket-timeout":            "5000",
@@ -77,7 +77,7 @@ func (b *bench) measureVanishing(ctx context.Context, s setup, name string) (r r
 		return r, err
 	}
 	defer func() { err = errors.Join(err, stopQuorum()) }()
-	t := trial{blow: syscall.SIGKILL, delay: rand.N(pingInterval), unplug: func(server string) error {
+	t := trial{signal: syscall.SIGKILL, delay: rand.N(pingInterval), unplug: func(server string) error {
 		n := slices.IndexFunc(machines, func(m *lab.Machine) bool { return strings.HasPrefix(server, m.IP+",") })
 		return errors.Join(machines[n].Vanish(), dataNodes[n].Signal(syscall.SIGKILL))
 	}}

@@ -20,8 +20,8 @@ func (d *drill) leave() string {
 // goBack goes back to ZooKeeper, perhaps after a cancelled attempt.
 func (d *drill) goBack() {
 	if d.oneIn(3) {
-		d.despite(d.briefTrouble(), d.leave())
-		d.despite(d.briefTrouble(), "hquorum stay")
+		d.runWithFault(d.briefFault(), d.leave())
+		d.runWithFault(d.briefFault(), "hquorum stay")
 		d.until(d.here, "hquorum stay", "success", screen.succeeded)
 		d.check()
 		d.status("go back with `hquorum leave`")
@@ -33,9 +33,9 @@ func (d *drill) goBack() {
 	} else {
 		left = d.leaveTogether()
 	}
-	steps := d.printed(left, stepsPattern)
-	t := d.trouble(hquorum, zookeeper)
-	d.despite(t, steps)
+	steps := d.lastMatch(left, stepsPattern)
+	t := d.randomFault(hquorum, zookeeper)
+	d.runWithFault(t, steps)
 	d.check()
 	if d.oneIn(3) {
 		d.run(d.here, steps)
@@ -46,21 +46,21 @@ func (d *drill) goBack() {
 	}
 }
 
-// briefTrouble returns a trouble for a command that takes only a moment.
-func (d *drill) briefTrouble() trouble {
-	t := d.trouble(hquorum)
+// briefFault returns a random fault with a short delay, for a command that takes only a moment.
+func (d *drill) briefFault() fault {
+	t := d.randomFault(hquorum)
 	t.delay /= 4
 	return t
 }
 
 func (d *drill) leaveTogether() screen {
 	if d.oneIn(3) {
-		d.status(moved)
+		d.status(movedText)
 		d.run(d.here, "touch before; "+d.leave()+" 2>&1 | true")
 		d.must("find zk/version-2 -name 'snapshot.*' -newer before | grep .", d.here)
 		d.status("to see the steps again")
 	}
-	first := d.despite(d.briefTrouble(), d.leave())
+	first := d.runWithFault(d.briefFault(), d.leave())
 	if first.succeeded() {
 		return first
 	}
@@ -73,36 +73,37 @@ func (d *drill) leaveAlone() screen {
 	d.gate.Lock()
 	defer d.gate.Unlock()
 	poll.UntilNil(d, limit, "the survivor to catch up", func() error { _, err := readRoot(d.here); return err })
-	lost := trouble{unit: hquorum, signal: syscall.SIGKILL, hosts: d.others}
-	d.cause(lost)
+	lost := fault{unit: hquorum, signal: syscall.SIGKILL, hosts: d.others}
+	d.inject(lost)
 	d.status("`hquorum member survive`")
 	d.stop(hquorum, d.hosts...)
 	d.heal(lost)
-	d.must(d.printed(d.run(d.here, d.leave()), "`(hquorum member survive.*)`"), d.here)
+	d.must(d.lastMatch(d.run(d.here, d.leave()), "`(hquorum member survive.*)`"), d.here)
 	return d.run(d.here, d.leave())
 }
 
-// afterReturn may start hquorum without the line join, and try the commands that would lose ZooKeeper's writes.
+// afterReturn may start hquorum without `join` in its configuration, and check that it refuses the commands that would
+// lose ZooKeeper's writes.
 func (d *drill) afterReturn() {
-	if !d.oneIn(3) || d.survived { // without data and without the line join, a member refuses to start
+	if !d.oneIn(3) || d.survived { // without data and without `join`, a member refuses to start
 		return
 	}
 	d.must("sed -i /^join/d hquorum.yaml", d.hosts...)
 	d.start(hquorum, d.hosts...)
 	d.status("which runs at")
-	d.refused("`join`")
+	d.expectRefusals("`join`")
 	if d.oneIn(2) {
 		d.stop(zookeeper, d.hosts...)
-		d.refused("`join`")
+		d.expectRefusals("`join`")
 		d.start(zookeeper, d.hosts...)
 	}
 	d.check()
 }
 
-func (d *drill) refused(advice string) {
+func (d *drill) expectRefusals(advice string) {
 	for _, command := range []string{"hquorum stay", "hquorum stay --for-good", d.leave(), "hquorum move"} {
 		c := d.run(d.here, command)
-		if c.succeeded() || !c.says(advice) {
+		if c.succeeded() || !c.contains(advice) {
 			d.Fatalf("%s: got %s; want a refusal with %s", command, c.text(), advice)
 		}
 	}

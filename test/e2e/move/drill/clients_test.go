@@ -14,8 +14,8 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// clients write to whatever answers on each machine. They forget their last zxid, and replace an expired session,
-// so that only hquorum and its screens protect them from a second quorum.
+// clients write to whichever server listens on each machine. They forget their last zxid, and replace an expired
+// session, so that only hquorum and its advice protect them from a second quorum.
 type clients struct {
 	*site
 	gate  sync.RWMutex // locked while nobody may write
@@ -71,7 +71,8 @@ func (c *clients) write(i int, session *former.Session) {
 	}
 }
 
-// check waits until each machine acknowledges a new write, and has all earlier ones. It returns the zxid of one.
+// check waits until each machine acknowledges a new write, and verifies that it has all earlier ones. It returns the
+// zxid of a recent write.
 func (c *clients) check() (zxid int64) {
 	c.Helper()
 	before := []int64{c.count[0].Load(), c.count[1].Load(), c.count[2].Load()}

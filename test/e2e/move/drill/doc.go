@@ -1,6 +1,7 @@
-// Package drill moves from three ZooKeepers to three members, back, and in again, while things go wrong at random.
+// Package drill moves from three ZooKeeper servers to three members, back, and to the members again, under random
+// faults.
 //
-// Its operator runs the commands that the manual and the screens print. The drill fails if an acknowledged write is
-// lost, if the screens show no way out, or if a second quorum is not reported as critical. A seed chooses the
-// troubles, but not their exact timing. The drill needs Linux and root.
+// A simulated operator runs the commands that the manual and hquorum's output suggest. The drill fails if an
+// acknowledged write is lost, if the output shows no way to continue, or if a second quorum is not reported as
+// critical. A seed chooses the faults, but not their exact timing. The drill needs Linux and root.
 package drill

@@ -17,17 +17,17 @@ import (
 
 var seeds = flag.Uint64("seeds", 20, "how many seeds TestDrill tries")
 
-// drill is the day of one operator.
+// drill is one run of the drill, with its simulated operator.
 type drill struct {
 	*clients
 	random   *rand.Rand
 	external bool     // the servers use an external etcd
 	survived bool     // only one member still has its data
-	here     string   // where the operator works
+	here     string   // the host on which the operator works
 	others   []string // the other hosts
 }
 
-func TestDrill(t *testing.T) {
+func TestDrillLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
 	binary := peer.Current(t)
 	versions := [][]string{
@@ -39,14 +39,14 @@ func TestDrill(t *testing.T) {
 			t.Logf("to repeat it: make test-all SUITE=move-drill TEST=TestDrill/^%d$ SEED=%[1]d", seed)
 			s := newSite(t, binary, versions[seed%3])
 			s.logDir = seed%2 == 0
-			newDrill(s, seed, "--secret-file secret").day()
+			newDrill(s, seed, "--secret-file secret").runAll()
 		})
 	}
 }
 
-func TestOwnEtcd(t *testing.T) {
+func TestOwnEtcdDrillLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
-	onOwnEtcd(t).day()
+	onOwnEtcd(t).runAll()
 }
 
 func onOwnEtcd(t *testing.T) *drill {
@@ -60,13 +60,13 @@ func onOwnEtcd(t *testing.T) *drill {
 	return d
 }
 
-// TestLateTakeover always stages the trouble with which release 1.3.0 loses writes.
-func TestLateTakeover(t *testing.T) {
+// TestLateTakeoverLosesNoWrite always injects the fault with which release 1.3.0 loses writes.
+func TestLateTakeoverLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
 	d := newDrill(newSite(t, peer.Current(t), peer.LeanZooKeeper(t, "")), suite.Seed(), "--secret-file secret")
 	d.join()
 	d.until(d.here, "hquorum move --dry-run", "success", screen.succeeded)
-	d.attempt(trouble{unit: hquorum, signal: syscall.SIGTERM, hosts: d.others}, "")
+	d.attempt(fault{unit: hquorum, signal: syscall.SIGTERM, hosts: d.others}, "")
 	d.check()
 }
 
@@ -88,7 +88,7 @@ func newDrill(s *site, seed uint64, storage string) *drill {
 	s.must("mkdir -p zk/version-2 logs/version-2", s.hosts...)
 	s.start(zookeeper, s.hosts...)
 	d.clients = startClients(s)
-	d.changeSeat()
+	d.changeHost()
 	s.must("hquorum secret secret && hquorum join --zoo-cfg zoo.cfg --data-dir hquorum-data "+storage+
 		" --print-config > joining.yaml && for host in "+strings.Join(d.others, " ")+
 		"; do tar -c secret joining.yaml | ssh $host tar -x; done", d.here)
@@ -96,21 +96,21 @@ func newDrill(s *site, seed uint64, storage string) *drill {
 	return d
 }
 
-func (d *drill) day() {
+func (d *drill) runAll() {
 	for _, step := range []func(){
-		func() { d.moveIn(d.trouble(hquorum, hquorum, zookeeper)) },
+		func() { d.moveIn(d.randomFault(hquorum, hquorum, zookeeper)) },
 		d.afterMove,
 		d.goBack,
 		d.afterReturn,
-		func() { d.moveIn(d.trouble(hquorum, zookeeper)) },
+		func() { d.moveIn(d.randomFault(hquorum, zookeeper)) },
 		d.afterMove,
 	} {
 		step()
-		d.changeSeat()
+		d.changeHost()
 	}
 }
 
-func (d *drill) changeSeat() {
+func (d *drill) changeHost() {
 	i := d.random.IntN(len(d.hosts))
 	d.here, d.others = d.hosts[i], slices.Delete(slices.Clone(d.hosts), i, i+1)
 }
@@ -119,65 +119,65 @@ func (d *drill) oneIn(n int) bool { return d.random.IntN(n) == 0 }
 
 func pick[T any](d *drill, from ...T) T { return from[d.random.IntN(len(from))] }
 
-// trouble kills, stops or pauses a unit on some machines, until it is healed.
-type trouble struct {
+// fault kills, stops or pauses a unit on some machines, until it is healed.
+type fault struct {
 	unit   string
 	signal syscall.Signal
 	hosts  []string
 	delay  time.Duration // after the start of a command; 0 is before it
 }
 
-func (d *drill) trouble(units ...string) trouble {
-	return trouble{
+func (d *drill) randomFault(units ...string) fault {
+	return fault{
 		pick(d, units...), pick(d, syscall.SIGKILL, syscall.SIGTERM, syscall.SIGSTOP),
 		pick(d, nil, []string{d.here}, d.others[:1], d.others, d.others, d.hosts),
 		pick(d, 0, time.Duration(d.random.IntN(1500))*time.Millisecond),
 	}
 }
 
-// during types a command, and causes a trouble before or while it runs.
-func (d *drill) during(t trouble, command string) (c screen) {
+// beginWithFault starts a command, and injects a fault before or while it runs.
+func (d *drill) beginWithFault(t fault, command string) (c screen) {
 	if t.delay > 0 {
 		c = d.begin(d.here, command)
 		time.Sleep(t.delay)
 	}
-	d.cause(t)
+	d.inject(t)
 	if t.delay == 0 {
 		c = d.begin(d.here, command)
 	}
 	return c
 }
 
-func (d *drill) cause(t trouble) {
+func (d *drill) inject(t fault) {
 	for _, host := range t.hosts {
-		d.note("trouble: %s on %s is %v", t.unit, host, t.signal)
+		d.logStep("trouble: %s on %s is %v", t.unit, host, t.signal)
 		d.units[host+t.unit].signal(t.signal)
 	}
 }
 
-func (d *drill) heal(t trouble) {
+func (d *drill) heal(t fault) {
 	t.signal = syscall.SIGCONT
-	d.cause(t)
+	d.inject(t)
 }
 
-// despite runs a command during a trouble, which lasts for 3 s at most.
-func (d *drill) despite(t trouble, command string) screen {
-	c := d.during(t, command)
-	_ = c.Wait(3 * time.Second) // it may need the trouble to end
+// runWithFault runs a command during a fault, which lasts for 3 s at most.
+func (d *drill) runWithFault(t fault, command string) screen {
+	c := d.beginWithFault(t, command)
+	_ = c.Wait(3 * time.Second) // it may be blocked until the fault ends
 	d.heal(t)
 	return d.finish(c)
 }
 
-// status waits until hquorum status gives a next step, and says one of the texts.
+// status waits until `hquorum status` prints a next step and one of the texts.
 func (d *drill) status(texts ...string) screen {
 	d.Helper()
 	return d.until(d.here, "hquorum status --timeout 3s", fmt.Sprintf("one of %q", texts), func(c screen) bool {
-		return c.says("next step") && slices.ContainsFunc(texts, c.says)
+		return c.contains("next step") && slices.ContainsFunc(texts, c.contains)
 	})
 }
 
-// printed returns what a pattern's first group matches last on a screen.
-func (d *drill) printed(c screen, pattern string) string {
+// lastMatch returns the first group of a pattern's last match on a screen.
+func (d *drill) lastMatch(c screen, pattern string) string {
 	d.Helper()
 	found := regexp.MustCompile(pattern).FindAllStringSubmatch(c.text(), -1)
 	if found == nil {

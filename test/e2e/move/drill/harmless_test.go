@@ -11,34 +11,35 @@ import (
 	"github.com/hquorum/hquorum/test/release/former"
 )
 
-// TestInnocentEvents stages ordinary events that look like dangers, and follows the printed ways out.
-func TestInnocentEvents(t *testing.T) {
+// TestHarmlessEventsHaveAWayOut causes ordinary events that hquorum could mistake for dangers, and follows the printed
+// advice.
+func TestHarmlessEventsHaveAWayOut(t *testing.T) {
 	suite.In(t, suite.MoveDrill)
 	t.Run("members", func(t *testing.T) {
 		t.Parallel()
 		d := newDrill(newSite(t, peer.Current(t), peer.LeanZooKeeper(t, "")), suite.Seed(), "--secret-file secret")
-		d.innocentDay(d.strangerAfterMove)
+		d.runHarmlessEvents(d.otherEnsembleAfterMove)
 	})
 	t.Run("own etcd", func(t *testing.T) {
 		t.Parallel()
 		d := onOwnEtcd(t)
-		d.innocentDay(d.strangerAfterLeave)
+		d.runHarmlessEvents(d.otherEnsembleAfterLeave)
 	})
 }
 
-func (d *drill) innocentDay(stranger func()) {
-	d.moveIn(trouble{})
+func (d *drill) runHarmlessEvents(otherEnsemble func()) {
+	d.moveIn(fault{})
 	d.must("sed -i /^join/d hquorum.yaml", d.hosts...)
 	d.must("hquorum snapshot save --config hquorum.yaml early.snap", d.here)
 	d.must(d.leave()+" && hquorum stay", d.here) // zxids jump
 	d.check()
 	d.must("mkdir -p kafka/version-2 && cp zk/myid kafka && "+
 		"sed -i 's,/zk$,/kafka,; s/=2181/=2182/; /^dataLogDir/d' zoo.cfg", d.hosts...)
-	stranger()
+	otherEnsemble()
 	d.check()
 	for _, host := range d.hosts {
 		d.until(host, "hquorum status", "no move", func(c screen) bool {
-			return c.succeeded() && !c.says("runs again")
+			return c.succeeded() && !c.contains("runs again")
 		})
 	}
 	d.stop(zookeeper, d.hosts...)
@@ -47,28 +48,29 @@ func (d *drill) innocentDay(stranger func()) {
 	d.restore("early") // zxids fall
 }
 
-// strangerAfterMove starts another ensemble on the old election ports.
-func (d *drill) strangerAfterMove() {
+// otherEnsembleAfterMove starts another ensemble on the old election ports.
+func (d *drill) otherEnsembleAfterMove() {
 	d.start(zookeeper, d.hosts...)
 	d.status("leave it alone")
 	refusal := d.run(d.here, "hquorum stay")
-	d.shows(refusal, 1, "cannot stay now")
-	d.shows(d.run(d.here, d.printed(refusal, "`(hquorum stay[^`]*)`")), 1, "no longer looks for it")
+	d.expectCount(refusal, 1, "cannot stay now")
+	d.expectCount(d.run(d.here, d.lastMatch(refusal, "`(hquorum stay[^`]*)`")), 1, "no longer looks for it")
 }
 
-// strangerAfterLeave does so while hquorum has left, when it may be the ZooKeeper that has the latest writes.
-func (d *drill) strangerAfterLeave() {
+// otherEnsembleAfterLeave starts another ensemble after `hquorum leave`, when hquorum cannot rule out that it is the
+// ZooKeeper with the latest writes.
+func (d *drill) otherEnsembleAfterLeave() {
 	d.must(d.leave(), d.here)
 	d.start(zookeeper, d.hosts...)
 	d.status("stop it while you run")
 	refusal := d.run(d.here, "hquorum stay --for-good")
-	d.shows(refusal, 1, "cannot stay now")
+	d.expectCount(refusal, 1, "cannot stay now")
 	d.stop(zookeeper, d.hosts...)
-	d.must(d.printed(refusal, "`(hquorum stay[^`]*)`"), d.here)
+	d.must(d.lastMatch(refusal, "`(hquorum stay[^`]*)`"), d.here)
 	d.start(zookeeper, d.hosts...)
 }
 
-// restore restores a snapshot into empty storage. Each server must then tell a running client that it has expired.
+// restore restores a snapshot into empty storage. Each server must then report a running client's session as expired.
 func (d *drill) restore(name string) {
 	seen := d.check()
 	client, err := connect(d.here, seen)

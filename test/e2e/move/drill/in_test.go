@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	moved = "hquorum serves the clients"
-	taken = "hquorum is taking over now"
+	movedText    = "hquorum serves the clients"
+	takeoverText = "hquorum is taking over now"
 )
 
-// moveIn moves to hquorum. The first attempt has a trouble. After a refusal, the operator does what status says.
-func (d *drill) moveIn(t trouble) {
+// moveIn moves to hquorum. The first attempt runs under the fault t. After a refusal, the operator follows the advice
+// of `hquorum status`.
+func (d *drill) moveIn(t fault) {
 	const attempts = 6 // a leader can step down too early in any of them
-	intruder := pick(d, "", "", "hquorum move --dry-run", "hquorum move")
+	rivalCommand := pick(d, "", "", "hquorum move --dry-run", "hquorum move")
 	rehearsal := pick(d, "", "", "hquorum move 2>&1 | true")
 	d.join()
 	for range attempts {
@@ -26,12 +27,12 @@ func (d *drill) moveIn(t trouble) {
 			d.run(d.here, rehearsal)
 			d.status("`hquorum move`")
 		}
-		if d.attempt(t, intruder) {
+		if d.attempt(t, rivalCommand) {
 			d.check()
-			d.status(moved)
+			d.status(movedText)
 			return
 		}
-		t, intruder, rehearsal = trouble{}, "", ""
+		t, rivalCommand, rehearsal = fault{}, "", ""
 	}
 	d.Fatalf("no way out: %d attempts to move have failed; want one to succeed", attempts)
 }
@@ -47,60 +48,61 @@ func (d *drill) join() {
 }
 
 // attempt runs hquorum move once, and reports whether hquorum has taken over.
-func (d *drill) attempt(t trouble, intruder string) bool {
+func (d *drill) attempt(t fault, rivalCommand string) bool {
 	move := d.begin(d.here, "exec hquorum move")
-	poll.Until(d, limit, "the order", func() bool { return move.says("starts them again") || !move.Alive() })
-	if intruder != "" && move.Alive() {
-		other := d.run(d.others[0], intruder)
+	poll.Until(d, limit, "the order", func() bool { return move.contains("starts them again") || !move.Alive() })
+	if rivalCommand != "" && move.Alive() {
+		other := d.run(d.others[0], rivalCommand)
 		if other.succeeded() || !move.Alive() {
-			d.Errorf("%s beside a move: got\n%s\nwant a refusal, and the move to go on", intruder, move.text())
+			d.Errorf("%s beside a move: got\n%s\nwant a refusal, and the move to go on", rivalCommand, move.text())
 		}
 	}
 	if move.Alive() {
-		d.finish(d.during(t, d.stopCommand(move)))
-		d.outwait(t, move)
+		d.finish(d.beginWithFault(t, d.stopCommand(move)))
+		d.endFault(t, move)
 	}
 	if d.finish(move).succeeded() {
 		return true
 	}
-	next := d.status(moved, "Start the ZooKeepers", "`hquorum move`")
-	if next.says(moved) {
+	next := d.status(movedText, "Start the ZooKeepers", "`hquorum move`")
+	if next.contains(movedText) {
 		return true
 	}
-	if next.says("no member reports") {
-		d.shows(next, 0, "up to date")
+	if next.contains("no member reports") {
+		d.expectCount(next, 0, "up to date")
 	}
 	d.start(zookeeper, d.hosts...)
 	d.check()
-	if next.says("restart hquorum") {
+	if next.contains("restart hquorum") {
 		d.join()
 	}
 	return false
 }
 
-// stopCommand returns the last command that the move has printed. Release 1.3.0 prints only the order.
+// stopCommand returns the latest command for stopping the ZooKeeper servers that the move has printed. Release 1.3.0
+// prints only their order, so the command is built from that.
 func (d *drill) stopCommand(move screen) string {
-	if move.says("for host in") {
-		return d.printed(move, `(for host in .*)`)
+	if move.contains("for host in") {
+		return d.lastMatch(move, `(for host in .*)`)
 	}
 	return regexp.MustCompile(`(\S+) \(server\.\d\),?`).
-		ReplaceAllString(d.printed(move, `the leader last: (.*)`), "ssh $1 systemctl disable --now zookeeper;")
+		ReplaceAllString(d.lastMatch(move, `the leader last: (.*)`), "ssh $1 systemctl disable --now zookeeper;")
 }
 
-// outwait ends a trouble after the ZooKeepers have stopped. If it keeps hquorum from taking over, a colleague starts
-// them again first.
-func (d *drill) outwait(t trouble, move screen) {
+// endFault heals a fault after the ZooKeeper servers have stopped. If the fault keeps hquorum from taking over, it
+// first starts them again, as another operator might.
+func (d *drill) endFault(t fault, move screen) {
 	if t.unit == hquorum && (slices.Contains(t.hosts, d.here) || len(t.hosts) > 1 && !d.external) {
 		_ = move.Wait(3 * time.Second) // it may hang
-		if !move.says(taken) {
+		if !move.contains(takeoverText) {
 			d.start(zookeeper, d.hosts...)
 			d.check()
 		}
 	}
 	d.heal(t)
 	const obstacle = "stop the program that uses the address"
-	poll.Until(d, limit, "the move to end", func() bool { return move.says(obstacle) || !move.Alive() })
-	if move.says(obstacle) {
+	poll.Until(d, limit, "the move to end", func() bool { return move.contains(obstacle) || !move.Alive() })
+	if move.contains(obstacle) {
 		d.stop(zookeeper, d.hosts...)
 	}
 }
@@ -111,13 +113,14 @@ func (d *drill) afterMove() {
 		d.must("sed -i /^join/d hquorum.yaml", d.hosts...)
 	}
 	if d.oneIn(4) {
-		d.strays(pick(d, d.others, d.hosts))
+		d.startOldZooKeepers(pick(d, d.others, d.hosts))
 		d.check()
 	}
 }
 
-// strays reboots machines, whose ZooKeepers get the ports first. hquorum cannot prevent that, so nobody writes.
-func (d *drill) strays(hosts []string) {
+// startOldZooKeepers simulates a reboot of machines on which the old ZooKeeper servers bind the client ports first.
+// hquorum cannot prevent that, so the clients do not write meanwhile.
+func (d *drill) startOldZooKeepers(hosts []string) {
 	seen := d.check()
 	d.gate.Lock()
 	defer d.gate.Unlock()
@@ -133,10 +136,10 @@ func (d *drill) strays(hosts []string) {
 	d.start(hquorum, hosts...)
 	for _, host := range d.hosts {
 		d.until(host, "hquorum doctor; echo exit $?", "a critical problem", func(c screen) bool {
-			return c.says("exit 3") && c.says("runs again")
+			return c.contains("exit 3") && c.contains("runs again")
 		})
 	}
-	block := d.printed(d.status("Stop these ZooKeepers"), "`(mv\\s[^`]*)`")
+	block := d.lastMatch(d.status("Stop these ZooKeepers"), "`(mv\\s[^`]*)`")
 	d.stop(zookeeper, hosts...)
 	d.must("cd zk && "+strings.Join(strings.Fields(block), " "), d.hosts...)
 

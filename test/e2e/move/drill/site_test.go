@@ -91,12 +91,12 @@ func (s *site) write(name, text string) {
 	peer.Need(s, errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o700)))
 }
 
-func (s *site) note(format string, args ...any) {
+func (s *site) logStep(format string, args ...any) {
 	s.Helper()
 	s.Log(time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
-// screen is a command in a terminal.
+// screen is a command that runs in a terminal, and its output.
 type screen struct{ *peer.Process }
 
 func (s screen) text() string {
@@ -104,17 +104,17 @@ func (s screen) text() string {
 	return string(text)
 }
 
-// says reports whether the screen shows a text, wherever its lines break.
-func (s screen) says(text string) bool {
+// contains reports whether the screen shows a text, ignoring line breaks.
+func (s screen) contains(text string) bool {
 	return strings.Contains(strings.Join(strings.Fields(s.text()), " "), text)
 }
 
 func (s screen) succeeded() bool { return s.Wait(limit) == nil }
 
-// begin types a command on a machine.
+// begin starts a command on a machine.
 func (s *site) begin(host, command string) screen {
 	s.Helper()
-	s.note("%s# %s", host, command)
+	s.logStep("%s# %s", host, command)
 	log := fmt.Sprint(s.root, "/screens/", time.Now().UnixNano())
 	p, err := peer.Start(log, append(s.enter(host), "sh", "-c", command)...)
 	peer.Need(s, err)
@@ -126,7 +126,7 @@ func (s *site) begin(host, command string) screen {
 func (s *site) finish(c screen) screen {
 	s.Helper()
 	err := c.Wait(limit)
-	s.note("%v\n%s", err, c.text())
+	s.logStep("%v\n%s", err, c.text())
 	if errors.Is(err, peer.ErrStillRunning) {
 		s.Fatal("no way out: the command hangs; want it to end")
 	}
@@ -152,7 +152,7 @@ func (s *site) must(command string, hosts ...string) {
 	}
 }
 
-// until repeats a command until its screen is as wanted.
+// until repeats a command until good accepts its screen.
 func (s *site) until(host, command, want string, good func(screen) bool) screen {
 	s.Helper()
 	for began := time.Now(); time.Since(began) < limit; time.Sleep(time.Second + time.Since(began)/5) {
@@ -167,14 +167,14 @@ func (s *site) until(host, command, want string, good func(screen) bool) screen 
 
 // start and stop do what systemctlScript does, without the cost of a shell.
 func (s *site) start(unit string, hosts ...string) {
-	s.note("start %s on %v", unit, hosts)
+	s.logStep("start %s on %v", unit, hosts)
 	for _, host := range hosts {
 		s.write(host+"/"+unit+".enabled", "")
 	}
 }
 
 func (s *site) stop(unit string, hosts ...string) {
-	s.note("stop %s on %v", unit, hosts)
+	s.logStep("stop %s on %v", unit, hosts)
 	for _, host := range hosts {
 		peer.Need(s, os.RemoveAll(s.units[host+unit].path+".enabled"))
 	}
@@ -188,11 +188,11 @@ type unit struct {
 	path    string
 	command []string
 
-	mu      sync.Mutex
-	process *peer.Process // nil while it does not run
-	ended   time.Time
-	held    bool // a trouble keeps it from starting
-	asked   bool // to stop
+	mu       sync.Mutex
+	process  *peer.Process // nil while it does not run
+	ended    time.Time
+	blocked  bool // a fault keeps it from starting
+	stopping bool // it has been asked to stop
 }
 
 func (u *unit) supervise(t *testing.T) {
@@ -211,16 +211,16 @@ func (u *unit) adjust() (err error) {
 	defer u.mu.Unlock()
 	_, disabled := os.Stat(u.path + ".enabled")
 	switch {
-	case u.process == nil && disabled == nil && !u.held && time.Since(u.ended) > time.Second:
+	case u.process == nil && disabled == nil && !u.blocked && time.Since(u.ended) > time.Second:
 		marked := os.WriteFile(u.path+".active", nil, 0o600)
 		u.process, err = peer.Start(u.path+".log", u.command...)
 		return errors.Join(marked, err)
 	case u.process == nil:
 	case !u.process.Alive():
-		u.process, u.ended, u.asked = nil, time.Now(), false
+		u.process, u.ended, u.stopping = nil, time.Now(), false
 		return os.Remove(u.path + ".active")
-	case disabled != nil && !u.asked:
-		u.asked = true
+	case disabled != nil && !u.stopping:
+		u.stopping = true
 		_ = errors.Join(u.process.Signal(syscall.SIGTERM), u.process.Signal(syscall.SIGCONT)) // it may have ended
 	}
 	return nil
@@ -230,8 +230,8 @@ func (u *unit) adjust() (err error) {
 func (u *unit) signal(signal syscall.Signal) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.held = signal != syscall.SIGCONT
-	if u.process != nil && !u.asked {
+	u.blocked = signal != syscall.SIGCONT
+	if u.process != nil && !u.stopping {
 		_ = u.process.Signal(signal) // it may have ended
 	}
 }

@@ -55,8 +55,8 @@ func startClients(ctx context.Context, n int, servers []string) (*clients, error
 	return c, nil
 }
 
-// waited returns each client's longest wait since the last call, in ascending order.
-func (c *clients) waited() ([]time.Duration, error) {
+// longestWaits returns each client's longest wait since the last call, in ascending order.
+func (c *clients) longestWaits() ([]time.Duration, error) {
 	if _, err := fmt.Fprint(c.input, "\n"); err != nil {
 		return nil, err
 	}

@@ -102,7 +102,7 @@ func measure(ctx context.Context, znodes, hquorums int) (r result, err error) {
 	var java *clients
 	if _, err := p.Gap(func() (err error) {
 		if java, err = startClients(ctx, 50, addresses); err == nil {
-			_, err = java.waited() // discards the wait for the first connection
+			_, err = java.longestWaits() // discards the wait for the first connection
 		}
 		return err
 	}); err != nil {
@@ -112,7 +112,7 @@ func measure(ctx context.Context, znodes, hquorums int) (r result, err error) {
 	if r.moved, err = p.Gap(func() error { return all[0].Move(ctx, servers, quiet) }); err != nil {
 		return r, fmt.Errorf("while it moved: %w", err)
 	}
-	if r.clients, err = java.waited(); err != nil {
+	if r.clients, err = java.longestWaits(); err != nil {
 		return r, err
 	}
 	if r.back, err = p.Gap(func() error { return all[0].Leave(ctx, servers, quiet, all[1:]...) }); err != nil {
@@ -124,11 +124,11 @@ func measure(ctx context.Context, znodes, hquorums int) (r result, err error) {
 // killLeader kills the ensemble's leader, and restarts it after the others have had time to elect a new one.
 func killLeader(ctx context.Context, servers []*peer.ZooKeeper) error {
 	for _, s := range servers {
-		said, err := peer.FourLetters(s.Addr(), "srvr")
+		response, err := peer.FourLetters(s.Addr(), "srvr")
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(said, "Mode: leader") {
+		if !strings.Contains(response, "Mode: leader") {
 			continue
 		}
 		if err := s.Kill(); err != nil {
