@@ -12,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestThreeAsMonitoringSeesThem compares three members with three ZooKeepers, while one after the other is killed. At
-// the end, the last hquorum is restarted and waits for the others.
+// TestThreeAsMonitoringSeesThem compares what three members and three ZooKeepers report while their followers are
+// killed one by one. At the end, the last hquorum is restarted, and waits for the others.
 func TestThreeAsMonitoringSeesThem(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
@@ -23,7 +23,7 @@ func TestThreeAsMonitoringSeesThem(t *testing.T) {
 	}
 	members, err := peer.StartHquorumCluster(t.Context(), 3,
 		peer.HquorumOptions{Admin: true, Args: []string{"--4lw-whitelist", "*"}})
-	var theirs, ours []monitored
+	var theirs, ours []monitoredServer
 	for _, z := range oracles {
 		peer.Own(t, z)
 		theirs = append(theirs, z)
@@ -42,7 +42,7 @@ func TestThreeAsMonitoringSeesThem(t *testing.T) {
 	if err := last.Launch(); err != nil {
 		t.Fatal(err)
 	}
-	for _, s := range []monitored{oracle, last} {
+	for _, s := range []monitoredServer{oracle, last} {
 		eventually(t, func() (bool, any, any) {
 			const want = "not currently serving"
 			got, _ := peer.FourLetters(s.Addr(), "srvr") // it may not listen yet
@@ -52,7 +52,7 @@ func TestThreeAsMonitoringSeesThem(t *testing.T) {
 	if _, got := get(t, "http://"+last.AdminAddr()+"/readyz"); !strings.HasPrefix(got, "starting") {
 		t.Fatalf("/readyz = %q; want a member that is starting", got)
 	}
-	// ruok is missing here: ZooKeeper says imok even without a majority, and hquorum does not.
+	// ruok is left out: ZooKeeper responds with imok even without a majority, and hquorum does not.
 	for word := range strings.FieldsSeq("conf cons crst dirs dump isro mntr srst srvr stat wchc wchp wchs") {
 		if got, want := say(t, last.Addr(), word), say(t, oracle.Addr(), word); got != want {
 			t.Errorf("%s = %q; want %q", word, got, want)
@@ -69,21 +69,21 @@ func TestThreeAsMonitoringSeesThem(t *testing.T) {
 	}
 }
 
-// monitored is a ZooKeeper or an hquorum.
-type monitored interface {
+// monitoredServer is a ZooKeeper or an hquorum.
+type monitoredServer interface {
 	Addr() string
 	AdminAddr() string
 	Kill() error
 }
 
 // loseFollowers kills both followers, checks the leader's figures on the way, and returns the leader.
-func loseFollowers(t *testing.T, three []monitored) (leader monitored) {
+func loseFollowers(t *testing.T, three []monitoredServer) (leader monitoredServer) {
 	t.Helper()
-	var followers []monitored
+	var followers []monitoredServer
 	eventually(t, func() (bool, any, any) {
 		followers = nil
 		for _, s := range three {
-			if monitor(t, s)["server_state"] == "leader" {
+			if monitorFields(t, s)["server_state"] == "leader" {
 				leader = s
 			} else {
 				followers = append(followers, s)
@@ -98,11 +98,11 @@ func loseFollowers(t *testing.T, three []monitored) (leader monitored) {
 		}
 		for field, value := range want {
 			eventually(t, func() (bool, any, any) {
-				got := monitor(t, leader)[field]
+				got := monitorFields(t, leader)[field]
 				return got == value, got, want
 			})
 		}
-		fields := monitor(t, leader)
+		fields := monitorFields(t, leader)
 		for field, least := range map[string]float64{"looking_count": 1, "snap_count": 0, "cnt_fsynctime": 0} {
 			if got, ok := fields[field].(float64); !ok || got < least {
 				t.Errorf("%T: %s = %v; want at least %v", leader, field, fields[field], least)
@@ -115,8 +115,8 @@ func loseFollowers(t *testing.T, three []monitored) (leader monitored) {
 	return leader
 }
 
-// monitor returns the fields of /commands/monitor.
-func monitor(t *testing.T, s monitored) (fields map[string]any) {
+// monitorFields returns the fields of /commands/monitor.
+func monitorFields(t *testing.T, s monitoredServer) (fields map[string]any) {
 	t.Helper()
 	_, text := get(t, "http://"+s.AdminAddr()+"/commands/monitor")
 	if err := json.Unmarshal([]byte(text), &fields); err != nil {

@@ -42,19 +42,19 @@ var (
 	worker = payload.ServerName{Host: "worker.test", Port: 16020, StartCode: 3}
 )
 
-// planter writes znodes with a login. In paths and data, $ stands for the marker.
-type planter struct {
+// fixtureWriter writes znodes with a login. In paths and data, $ stands for the marker.
+type fixtureWriter struct {
 	*zk.Conn
 	t *testing.T
 }
 
-func newPlanter(t *testing.T, address string) planter {
-	p := planter{peer.Client(t, address, 30*time.Second), t}
+func newFixtureWriter(t *testing.T, address string) fixtureWriter {
+	p := fixtureWriter{peer.Client(t, address, 30*time.Second), t}
 	p.must(p.AddAuth("digest", []byte("ann:pw")))
 	return p
 }
 
-func (p planter) must(err error) {
+func (p fixtureWriter) must(err error) {
 	p.t.Helper()
 	if err != nil {
 		p.t.Fatal(err)
@@ -69,7 +69,7 @@ func message(text string) []byte {
 }
 
 // put creates a znode, and its missing ancestors with the same ACL.
-func (p planter) put(at string, data []byte, flags int32, acl []zk.ACL) {
+func (p fixtureWriter) put(at string, data []byte, flags int32, acl []zk.ACL) {
 	p.t.Helper()
 	if there, _, _ := p.Exists(marked(path.Dir(at))); !there {
 		p.put(path.Dir(at), nil, 0, acl)
@@ -78,8 +78,8 @@ func (p planter) put(at string, data []byte, flags int32, acl []zk.ACL) {
 	p.must(err)
 }
 
-// plant makes a secure HBase, and gives each kind of protected znode a marker of its own.
-func (p planter) plant() {
+// plant creates the znodes of a secure HBase, and gives each kind of protected znode a marker of its own.
+func (p fixtureWriter) plant() {
 	p.put("/hbase/hbaseid", message("$id"), 0, readable)
 	p.protect("/hbase/hbaseid")
 	p.put("/hbase/running", nil, 0, private)
@@ -129,49 +129,49 @@ func (p planter) plant() {
 	p.must(err)
 }
 
-func (p planter) protect(at string) {
+func (p fixtureWriter) protect(at string) {
 	p.t.Helper()
 	_, err := p.SetACL(at, private, -1)
 	p.must(err)
 }
 
-// site is somewhere to ask.
-type site struct {
+// adminSite is an HTTP endpoint under test: an admin port, a local socket or a dashboard.
+type adminSite struct {
 	t      *testing.T
 	client *http.Client
 	base   string
 }
 
-func portOf(t *testing.T, address string) site {
-	return site{t, http.DefaultClient, "http://" + address}
+func adminPortOf(t *testing.T, address string) adminSite {
+	return adminSite{t, http.DefaultClient, "http://" + address}
 }
 
-func socketOf(t *testing.T, h *peer.Hquorum) site {
+func socketOf(t *testing.T, h *peer.Hquorum) adminSite {
 	for _, s := range local.All() {
 		if s.Serves(netip.MustParseAddrPort(h.Addr())) {
-			return site{t, &http.Client{Transport: s.Transport()}, local.URL}
+			return adminSite{t, &http.Client{Transport: s.Transport()}, local.URL}
 		}
 	}
 	t.Fatalf("the server at %s has no socket", h.Addr())
-	return site{}
+	return adminSite{}
 }
 
 // open sends a request, which ends with ctx.
-func (s site) open(ctx context.Context, target, accept string) (io.ReadCloser, error) {
+func (s adminSite) open(ctx context.Context, target, accept string) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.base+target, nil)
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Accept", accept)
-	answer, err := s.client.Do(request)
+	response, err := s.client.Do(request)
 	if err != nil {
 		return nil, err
 	}
-	return answer.Body, nil
+	return response.Body, nil
 }
 
-// get returns an answer, or the first update of a page's stream.
-func (s site) get(target string) string {
+// get returns the body of a response, or the first update of a page's stream.
+func (s adminSite) get(target string) string {
 	s.t.Helper()
 	body, err := s.open(s.t.Context(), target, "*/*")
 	if err != nil {
@@ -187,16 +187,16 @@ func (s site) get(target string) string {
 	}
 }
 
-func (s site) await(target, want string) {
+func (s adminSite) await(target, want string) {
 	s.t.Helper()
 	poll.Until(s.t, time.Minute, target+" has "+want, func() bool { return strings.Contains(s.get(target), want) })
 }
 
 var links = regexp.MustCompile(`(?:href|data-live)="([^"#]*)"`)
 
-// routes returns all that the site says it serves: the API's description, and the links of the overview and of the
-// commands.
-func (s site) routes(since time.Time) []string {
+// routes returns every route that the site advertises: those in the API's description, and the links on the overview
+// page and on the page of commands.
+func (s adminSite) routes(since time.Time) []string {
 	var described struct {
 		Paths map[string]struct {
 			Get struct{ Parameters []struct{ Name, In string } }
@@ -234,11 +234,12 @@ func (s site) routes(since time.Time) []string {
 			"/znodes?complete=1&path="+at, "/data?path="+at, "/v1/watchers?path="+at, "/v1/tree?path="+at)
 	}
 	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), markers.MatchString) // an answer may repeat the question
+	return slices.DeleteFunc(slices.Compact(all), markers.MatchString) // a response may echo its request
 }
 
-// search returns the markers in all routes, now and in the past, each with the routes that have it.
-func (s site) search(since, then time.Time) map[string][]string {
+// search requests every route, for the present and for the time then. It returns the routes on which each marker
+// appears.
+func (s adminSite) search(since, then time.Time) map[string][]string {
 	found := map[string][]string{}
 	for _, route := range s.routes(since) {
 		join := map[bool]string{true: "&", false: "?"}[strings.Contains(route, "?")]
@@ -251,7 +252,7 @@ func (s site) search(since, then time.Time) map[string][]string {
 	return found
 }
 
-func (s site) hidesAll(since, then time.Time) {
+func (s adminSite) checkHidesAll(since, then time.Time) {
 	s.t.Helper()
 	for m, routes := range s.search(since, then) {
 		s.t.Errorf("%s shows %s at %q; want it hidden", s.base, m, routes)
@@ -271,7 +272,7 @@ func (s site) hidesAll(since, then time.Time) {
 	}
 }
 
-func (s site) showsAll(since, then time.Time, but string) {
+func (s adminSite) checkShowsAll(since, then time.Time, but string) {
 	s.t.Helper()
 	found := s.search(since, then)
 	for name := range strings.FieldsSeq(`id writer version builder meta namespace table draining wal peer owner queue
@@ -285,7 +286,7 @@ func (s site) showsAll(since, then time.Time, but string) {
 }
 
 // startDashboard runs `hquorum dashboard` with these arguments.
-func startDashboard(t *testing.T, h *peer.Hquorum, args ...string) site {
+func startDashboard(t *testing.T, h *peer.Hquorum, args ...string) adminSite {
 	address := peer.FreeAddress(t)
 	command := append([]string{h.Binary(), "dashboard", "--listen", address}, args...)
 	process, err := peer.Start(filepath.Join(t.TempDir(), "dashboard.log"), command...)
@@ -293,7 +294,7 @@ func startDashboard(t *testing.T, h *peer.Hquorum, args ...string) site {
 		t.Fatal(err)
 	}
 	peer.EndWith(t, process.Kill)
-	s := portOf(t, address)
+	s := adminPortOf(t, address)
 	poll.UntilNil(t, time.Minute, "the dashboard listens", func() error {
 		body, err := s.open(t.Context(), "/", "*/*")
 		if err == nil {
@@ -308,7 +309,7 @@ func startDashboard(t *testing.T, h *peer.Hquorum, args ...string) site {
 func TestVisitorsSeeNothingProtected(t *testing.T) {
 	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--4lw-whitelist", "*", "--hbase-checks=false", "--crash-detection=false")
-	port, p := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr())
+	port, p := adminPortOf(t, h.AdminAddr()), newFixtureWriter(t, h.Addr())
 	p.put("/before", nil, 0, readable)
 	port.await("/v1/history?path=/before", "created")
 	since := time.Now()
@@ -323,12 +324,13 @@ func TestVisitorsSeeNothingProtected(t *testing.T) {
 	p.must(p.Delete(marked("/lease/$lease"), -1))
 	p.must(p.Delete("/lease/below", -1))
 	p.must(p.Delete("/lease", -1))
-	port.hidesAll(since, then)
-	socketOf(t, h).showsAll(since, then, "")
+	port.checkHidesAll(since, then)
+	socketOf(t, h).checkShowsAll(since, then, "")
 
 	live := []string{"--zk", h.Addr(), "--zk-auth", "digest:ann:pw", "--hbase-checks=false"}
-	startDashboard(t, h, live...).hidesAll(since, then)
-	startDashboard(t, h, append(live, "--admin-show-protected")...).showsAll(since, then, "missed deleted gone lease")
+	startDashboard(t, h, live...).checkHidesAll(since, then)
+	startDashboard(t, h, append(live, "--admin-show-protected")...).checkShowsAll(since, then,
+		"missed deleted gone lease")
 	files := startDashboard(t, h, "--zk-data", filepath.Join(h.DataDir(), "history"))
 	if found := files.search(since, then); len(found) > 0 {
 		t.Errorf("the dashboard of the files shows %q; want nothing protected", found)
@@ -336,22 +338,22 @@ func TestVisitorsSeeNothingProtected(t *testing.T) {
 
 	p.must(h.Restart())
 	port.await("/v1/clusters/hbase/events", "cluster-found") // the server has recalled its history
-	port.hidesAll(since, then)
+	port.checkHidesAll(since, then)
 	h.Replace(h.Binary(), "--admin-show-protected")
 	p.must(h.Restart())
 	port.await("/v1/clusters/hbase/events", "cluster-found")
-	port.showsAll(since, then, "missed")
+	port.checkShowsAll(since, then, "missed")
 }
 
 // What was public is hidden once it is protected: in the views, the events, the past, and in a stream that is open.
 func TestVisitorsFollowACLs(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	h := startHquorum(t, "--hbase-checks=false")
-	p := newPlanter(t, h.Addr())
+	p := newFixtureWriter(t, h.Addr())
 	p.put("/hbase/hbaseid", message("id"), 0, readable)
 	p.put("/hbase/namespace", nil, 0, readable)
-	sites := []site{
-		portOf(t, h.AdminAddr()),
+	sites := []adminSite{
+		adminPortOf(t, h.AdminAddr()),
 		startDashboard(t, h, "--zk", h.Addr(), "--zk-auth", "digest:ann:pw", "--hbase-checks=false"),
 		startDashboard(t, h, "--zk", h.Addr(), "--hbase-checks=false"),
 	}
@@ -401,7 +403,7 @@ func TestVisitorsFollowACLs(t *testing.T) {
 func TestVisitorsLoseAProtectedParent(t *testing.T) {
 	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--hbase-checks=false")
-	p, since := newPlanter(t, h.Addr()), time.Now()
+	p, since := newFixtureWriter(t, h.Addr()), time.Now()
 	p.put("/hbase/hbaseid", message("$id"), 0, readable)
 	p.put("/hbase/namespace/$early", message("$early"), 0, readable)
 	for _, args := range [][]string{nil, {"--znode-parent", "/hbase"}} {
@@ -419,11 +421,11 @@ func TestVisitorsLoseAProtectedParent(t *testing.T) {
 	}
 }
 
-// What a member says about a hidden job's port would name the job's machine.
+// A member's report on the port of a hidden job would reveal the job's machine.
 func TestVisitorsSeeNoPortOfAHiddenJob(t *testing.T) {
 	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--hbase-checks=false")
-	port, p, since := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr()), time.Now()
+	port, p, since := adminPortOf(t, h.AdminAddr()), newFixtureWriter(t, h.Addr()), time.Now()
 	const host = "127.77.66.55" // it is not where the session comes from
 	leader := payload.Master{Server: payload.ServerName{Host: host, Port: 9, StartCode: 1}}
 	p.put("/job/backup-masters", nil, 0, private)
@@ -440,7 +442,7 @@ func TestVisitorsSeeNoPortOfAHiddenJob(t *testing.T) {
 func TestVisitorsSeeNoProtectedPathInAFinding(t *testing.T) {
 	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--hbase-checks=false")
-	port, p, since := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr()), time.Now()
+	port, p, since := adminPortOf(t, h.AdminAddr()), newFixtureWriter(t, h.Addr()), time.Now()
 	p.put("/hbase/hbaseid", message("id"), 0, readable)
 	p.put("/later", nil, 0, readable)
 	for range 20 {
@@ -465,7 +467,7 @@ func TestVisitorsSeeNoProtectedPathInAFinding(t *testing.T) {
 func TestVisitorsNeedWhatClientsNeed(t *testing.T) {
 	suite.In(t, suite.Compat)
 	h := startHquorum(t, "--require-auth", "digest", "--hbase-checks=false")
-	port, p, open := portOf(t, h.AdminAddr()), newPlanter(t, h.Addr()), zk.WorldACL(zk.PermAll)
+	port, p, open := adminPortOf(t, h.AdminAddr()), newFixtureWriter(t, h.Addr()), zk.WorldACL(zk.PermAll)
 	p.put("/hbase/master", payload.Encode("m", payload.Master{Server: master}), zk.FlagEphemeral, open)
 	p.put("/hbase/hbaseid", message("$id"), 0, open)
 	socketOf(t, h).await("/v1/history?path=/hbase", "created")

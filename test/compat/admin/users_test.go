@@ -19,7 +19,7 @@ import (
 // Users that need no account. service owns /var/lib/hquorum.
 const root, service, stranger = 0, 61001, 61002
 
-// host is a network and a /var/lib of the test's own, in which several users run hquorum.
+// host is a private network namespace with a private /var/lib, in which several users run hquorum.
 type host struct {
 	*testing.T
 	dir string
@@ -84,7 +84,7 @@ func (h *host) rename(from, to string) {
 	peer.Need(h, os.Rename(inside+from, inside+to))
 }
 
-// expect runs a command as a user, and checks whether it succeeds and what it says.
+// expect runs a command as a user, and checks whether it succeeds and what it prints.
 func (h *host) expect(user int, ok bool, want string, args ...string) {
 	h.Helper()
 	if out, err := h.command(user, args...).CombinedOutput(); (err == nil) != ok ||
@@ -93,8 +93,9 @@ func (h *host) expect(user int, ok bool, want string, args ...string) {
 	}
 }
 
-// TestLocalSockets tries both sides of the abstract socket and of the one in the data directory, as several users.
-func TestLocalSockets(t *testing.T) {
+// TestLocalSocketsOfStrangersAreRefused runs servers and commands as several users, and checks who may use whose
+// socket: both the abstract socket and the one in the data directory.
+func TestLocalSocketsOfStrangersAreRefused(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
 	h := newHost(t, startHquorum(t).Binary())
@@ -138,7 +139,7 @@ func TestLocalSockets(t *testing.T) {
 	h.expect(stranger, false, "permission denied", "member", "status", "--data-dir", data)
 }
 
-// TestCommandsPreferTheService saves and restores without flags, beside a leftover trial.
+// TestCommandsPreferTheService saves and restores without flags, while a trial run has left ./hquorum-data behind.
 func TestCommandsPreferTheService(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()

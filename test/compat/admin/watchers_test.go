@@ -11,7 +11,7 @@ import (
 )
 
 // Only a client's own member knows its watches, and any member must be able to list them.
-func TestWatchersOfThreeMembers(t *testing.T) {
+func TestAnyMemberListsTheWatchersOfAll(t *testing.T) {
 	suite.In(t, suite.Compat)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	var ids []string

@@ -9,8 +9,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestSignsOfLife checks that every request except SASL keeps a session alive.
-func TestSignsOfLife(t *testing.T) {
+// TestEveryRequestButSASLKeepsASessionAlive checks that every request except SASL keeps a session alive.
+func TestEveryRequestButSASLKeepsASessionAlive(t *testing.T) {
 	suite.In(t, suite.Compare, suite.LongRace)
 	onEachKind(t, compareSignsOfLife)
 }
@@ -30,7 +30,7 @@ func compareSignsOfLife(t *testing.T, kind peer.QuorumKind) {
 		for kind, s := range map[string]peer.Quorum{"ZooKeeper": both.oracle, "hquorum": both.test} {
 			t.Run(test.name+" to "+kind, func(t *testing.T) {
 				t.Parallel()
-				if lives := outlives(t, s.Addr(), test.op, timeout); lives != test.lives {
+				if lives := staysConnected(t, s.Addr(), test.op, timeout); lives != test.lives {
 					t.Errorf("the session lives: %v, want %v", lives, test.lives)
 				}
 			})
@@ -38,9 +38,9 @@ func compareSignsOfLife(t *testing.T, kind peer.QuorumKind) {
 	}
 }
 
-// outlives reports whether a client that sends nothing but op is still connected after
+// staysConnected reports whether a client that sends nothing but op is still connected after
 // three timeouts.
-func outlives(t *testing.T, addr string, op wire.Op, timeout time.Duration) bool {
+func staysConnected(t *testing.T, addr string, op wire.Op, timeout time.Duration) bool {
 	t.Helper()
 	conn, err := wire.Dial(addr)
 	if err != nil {

@@ -26,10 +26,10 @@ var (
 
 // settings are what both servers of a pair are started with.
 type settings struct {
-	tick time.Duration // the shortest session is two
-	max  time.Duration // the longest session
-	reap time.Duration // how often containers and TTL znodes are looked at
-	// quotas says that they are kept to (enforceQuota), not only counted.
+	tick time.Duration // tickTime; the shortest session timeout is two ticks
+	max  time.Duration // the longest session timeout
+	reap time.Duration // how often containers and TTL znodes are checked
+	// quotas makes the servers enforce quotas (enforceQuota), and not only count usage.
 	quotas bool
 }
 
@@ -43,16 +43,16 @@ var (
 // pair is real ZooKeeper and the server under test.
 type pair struct{ oracle, test peer.Quorum }
 
-// setup tells pairs apart.
-type setup struct {
+// pairKey identifies a pair by its kind and its settings.
+type pairKey struct {
 	kind peer.QuorumKind
 	with settings
 }
 
 var pairs = struct {
 	sync.Mutex
-	of map[setup]pair
-}{of: map[setup]pair{}}
+	of map[pairKey]pair
+}{of: map[pairKey]pair{}}
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -97,15 +97,15 @@ func onEachKind(t *testing.T, test func(*testing.T, peer.QuorumKind)) {
 	on(peer.KindEtcd, suite.Sample, suite.Compare)
 }
 
-// servers gives the pair with these settings, started when first asked for.
+// servers returns the pair with these settings, and starts it on first use.
 func servers(t *testing.T, kind peer.QuorumKind, with settings) pair {
 	t.Helper()
 	pairs.Lock()
 	defer pairs.Unlock()
-	p, ok := pairs.of[setup{kind, with}]
+	p, ok := pairs.of[pairKey{kind, with}]
 	if !ok {
 		p = pair{oracle: start(t, peer.KindZooKeeper, with), test: start(t, kind, with)}
-		pairs.of[setup{kind, with}] = p
+		pairs.of[pairKey{kind, with}] = p
 	}
 	return p
 }
@@ -119,11 +119,11 @@ func start(t *testing.T, kind peer.QuorumKind, with settings) peer.Quorum {
 	return s
 }
 
-func startKind(ctx context.Context, kind peer.QuorumKind, with settings, say peer.Progress) (peer.Quorum, error) {
+func startKind(ctx context.Context, kind peer.QuorumKind, with settings, progress peer.Progress) (peer.Quorum, error) {
 	super := digest(SuperUser, SuperPassword)
 	if kind == peer.KindZooKeeper {
 		return peer.StartZooKeeper(ctx, peer.ZooKeeperOptions{
-			TickTime: with.tick, MaxSessionTimeout: with.max, SuperDigest: super, Progress: say,
+			TickTime: with.tick, MaxSessionTimeout: with.max, SuperDigest: super, Progress: progress,
 			ContainerCheckInterval: with.reap,
 			Fsync:                  true, // as hquorum does
 			Properties:             map[string]string{"zookeeper.enforceQuota": fmt.Sprint(with.quotas)},
@@ -134,5 +134,5 @@ func startKind(ctx context.Context, kind peer.QuorumKind, with settings, say pee
 		"DigestAuthenticationProvider.superDigest=%s\nenforceQuota=%v\n",
 		with.tick.Milliseconds(), 2*with.tick.Milliseconds(), with.max.Milliseconds(), with.reap.Milliseconds(),
 		super, with.quotas)
-	return peer.StartQuorum(ctx, kind, peer.QuorumOptions{ZooCfg: text, Progress: say})
+	return peer.StartQuorum(ctx, kind, peer.QuorumOptions{ZooCfg: text, Progress: progress})
 }

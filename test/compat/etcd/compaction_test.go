@@ -20,8 +20,8 @@ import (
 
 const smallQuota = 32 << 20
 
-// severalLooks is how long a server takes to look at etcd's history several times.
-const severalLooks = 4 * time.Second
+// severalChecks is long enough for a server to check the size of etcd's history several times.
+const severalChecks = 4 * time.Second
 
 func (s *site) startSmallEtcd() {
 	s.Helper()
@@ -32,7 +32,7 @@ func (s *site) startSmallEtcd() {
 func (s *site) fill(percent int64, write func(i int)) (revision int64) {
 	s.Helper()
 	ctx, i := s.Context(), 0
-	poll.Until(s, patience, "a larger database", func() bool {
+	poll.Until(s, waitLimit, "a larger database", func() bool {
 		i++
 		write(i)
 		s.must(pb.NewMaintenanceClient(s.admin.ActiveConnection()).Hash(ctx, &pb.HashRequest{})) // commits
@@ -46,25 +46,26 @@ func (s *site) fill(percent int64, write func(i int)) (revision int64) {
 
 func (s *site) put(key string) { s.must(s.admin.Put(s.Context(), key, strings.Repeat("x", 200<<10))) }
 
-// What a neighbour overwrites is history, and the rest is current data.
-func (s *site) neighboursHistory(int) { s.put("/neighbour") }
-func (s *site) neighboursData(i int)  { s.put(fmt.Sprint("/neighbour/", i)) }
+// A neighbour is another program on the same etcd. Overwriting one key grows etcd's history, and writing new keys grows
+// its current data.
+func (s *site) writeNeighbourHistory(int) { s.put("/neighbour") }
+func (s *site) writeNeighbourData(i int)  { s.put(fmt.Sprint("/neighbour/", i)) }
 
-// ownHistory returns a function that sets a znode a number of times, to values of a size.
-func (s *site) ownHistory(times, size int) func(int) {
-	c := peer.Client(s, s.servers[0].Addr(), patience)
+// znodeWriter returns a function that sets a znode a number of times, to values of a size.
+func (s *site) znodeWriter(times, size int) func(int) {
+	c := peer.Client(s, s.servers[0].Addr(), waitLimit)
 	path, err := c.Create("/position", nil, zk.FlagSequence, zk.WorldACL(zk.PermAll))
 	peer.Need(s, err)
 	return func(int) {
 		for range times {
 			s.must(c.Set(path, make([]byte, size), -1))
 		}
-		time.Sleep(100 * time.Millisecond) // a server looks twice a second, and this quota is tiny
+		time.Sleep(100 * time.Millisecond) // a server checks twice a second, and this quota is tiny
 	}
 }
 
-// keeps reports whether etcd still has a revision.
-func (s *site) keeps(revision int64) bool {
+// hasRevision reports whether etcd still has a revision.
+func (s *site) hasRevision(revision int64) bool {
 	s.Helper()
 	_, err := s.admin.Get(s.Context(), "/neighbour", clientv3.WithRev(revision), clientv3.WithCountOnly())
 	if !errors.Is(err, rpctypes.ErrCompacted) {
@@ -93,10 +94,10 @@ func TestDefaultEtcdDoesNotFillUp(t *testing.T) {
 			}
 			time.Sleep(70 * time.Millisecond)
 		}
-		if kept, logged := s.keeps(2), s.compacted(); kept || !logged {
+		if kept, logged := s.hasRevision(2), s.compacted(); kept || !logged {
 			s.Errorf("the first revisions are kept: %t, a compaction is logged: %t; want only the latter", kept, logged)
 		}
-		s.says("ok", "health")
+		s.wantOutput("ok", "health")
 	})
 }
 
@@ -105,17 +106,18 @@ func TestCompactionWaitsForHalfOfTheQuota(t *testing.T) {
 	onBothVersions(t, func(s *site) {
 		s.startSmallEtcd()
 		s.serve(s.etcd.Endpoint())
-		recent := s.fill(42, s.ownHistory(2, 100<<10))
-		if time.Sleep(severalLooks); !s.keeps(2) || s.compacted() {
+		recent := s.fill(42, s.znodeWriter(2, 100<<10))
+		if time.Sleep(severalChecks); !s.hasRevision(2) || s.compacted() {
 			s.Fatal("got a compaction at 42% of the quota; want none")
 		}
 		s.stopServers()
-		s.forget(s.servers...) // etcd alone knows whose history it has
+		s.wipeDataDirs(s.servers...) // so only etcd can show whose history it holds
 		s.restartServers()
-		s.fill(56, s.ownHistory(2, 100<<10))
-		poll.Until(s, patience, "a compaction", s.compacted)
-		if time.Sleep(severalLooks); s.keeps(2) || !s.keeps(recent) {
-			s.Errorf("revision 2 is kept: %t, and %d: %t; want only the newer", s.keeps(2), recent, s.keeps(recent))
+		s.fill(56, s.znodeWriter(2, 100<<10))
+		poll.Until(s, waitLimit, "a compaction", s.compacted)
+		if time.Sleep(severalChecks); s.hasRevision(2) || !s.hasRevision(recent) {
+			s.Errorf("revision 2 is kept: %t, and %d: %t; want only the newer",
+				s.hasRevision(2), recent, s.hasRevision(recent))
 		}
 	})
 }
@@ -126,16 +128,16 @@ func TestSmallWritesAreCompactedInTime(t *testing.T) {
 	s := &site{T: t}
 	s.startEtcd(peer.EtcdOptions{Args: []string{fmt.Sprint("--quota-backend-bytes=", smallQuota), "--unsafe-no-fsync"}})
 	s.serve(s.etcd.Endpoint())
-	write := s.ownHistory(1000, 10)
+	write := s.znodeWriter(1000, 10)
 	s.fill(25, write) // in two steps, because each has a time limit
 	s.fill(62, write)
-	poll.Until(s, patience, "a compaction", s.compacted)
+	poll.Until(s, waitLimit, "a compaction", s.compacted)
 }
 
 func TestCompactionSparesANeighbour(t *testing.T) {
 	suite.In(t, suite.Compat)
 	for name, write := range map[string]func(*site, int){
-		"data": (*site).neighboursData, "history": (*site).neighboursHistory,
+		"data": (*site).writeNeighbourData, "history": (*site).writeNeighbourHistory,
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBothVersions(t, func(s *site) {
@@ -143,13 +145,13 @@ func TestCompactionSparesANeighbour(t *testing.T) {
 				s.fill(40, func(i int) { write(s, i) })
 				s.serve(s.etcd.Endpoint())
 				s.fill(56, func(i int) { write(s, -i) })
-				own := s.ownHistory(2, 100<<10)
+				own := s.znodeWriter(2, 100<<10)
 				s.fill(66, own)
-				if s.finds("Q18", "its own revisions take only"); !s.keeps(2) || s.compacted() {
+				if s.awaitFindings("Q18", "its own revisions take only"); !s.hasRevision(2) || s.compacted() {
 					s.Fatal("got a compaction of an etcd that another program fills; want none")
 				}
 				s.fill(85, own)
-				poll.Until(s, patience, "a compaction for hquorum's own revisions", s.compacted)
+				poll.Until(s, waitLimit, "a compaction for hquorum's own revisions", s.compacted)
 			})
 		})
 	}
@@ -161,12 +163,12 @@ func TestCompactionIsRefused(t *testing.T) {
 	s.startSmallEtcd()
 	s.requireLogins()
 	s.serve(s.etcd.Endpoint(), "--etcd-user", "hq", "--etcd-password", "hq")
-	write := s.ownHistory(2, 100<<10)
+	write := s.znodeWriter(2, 100<<10)
 	s.fill(40, write)
-	s.finds("", "")
+	s.awaitFindings("", "")
 	revision := s.fill(56, write)
-	s.finds("Q18", "permission denied")
-	s.exports(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
+	s.awaitFindings("Q18", "permission denied")
+	s.wantMetric(`hquorum_quorum_problems{name="etcd-not-compacted",rule="Q18"} 1`)
 	s.must(s.admin.Compact(s.Context(), revision))
-	s.finds("", "")
+	s.awaitFindings("", "")
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// newSite starts two servers on the newest etcd, for a test that runs beside others.
+// newSite marks the test as parallel, and starts two servers on the newest etcd.
 func newSite(t *testing.T, args ...string) *site {
 	t.Helper()
 	t.Parallel()
@@ -36,9 +36,9 @@ func (s *site) clone() *site {
 	return c
 }
 
-// awaitUnserved waits until no server is registered.
-func (s *site) awaitUnserved() {
-	poll.Until(s, patience, "the end of the servers' leases", func() bool {
+// awaitNoServers waits until no server is registered.
+func (s *site) awaitNoServers() {
+	poll.Until(s, waitLimit, "the end of the servers' leases", func() bool {
 		keys, err := s.admin.Get(s.Context(), "/hquorum/m/server/", clientv3.WithPrefix())
 		return err == nil && keys.Count == 0
 	})
@@ -48,32 +48,32 @@ func TestVisitorOfACopyStopsOnlyItself(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t)
 	holder, visitor := s.create("/lock", zk.FlagEphemeral), s.servers[1]
-	peer.Need(s, visitor.Terminate(patience)) // or it may see a write that the copy lacks, and refuse the copy
+	peer.Need(s, visitor.Terminate(waitLimit)) // or it may see a write that the copy lacks, and refuse the copy
 	rehearsal := s.clone()
 	rehearsal.servers = s.servers[1:]
-	point(visitor, rehearsal.etcd.Endpoint())
+	setEndpoints(visitor, rehearsal.etcd.Endpoint())
 	rehearsal.restartServers()
 	rehearsal.create("/trial", 0).Close()
 	rehearsal.restartServers()
 	rehearsal.stopServers()
 
-	point(visitor, s.etcd.Endpoint())
+	setEndpoints(visitor, s.etcd.Endpoint())
 	seen := filepath.Join(visitor.DataDir(), "SEEN")
-	s.refuses(visitor, "remove "+seen)
-	s.finds("Q15 Q2", "remove SEEN")
+	s.wantRefusal(visitor, "remove "+seen)
+	s.awaitFindings("Q15 Q2", "remove SEEN")
 	s.stopServers()
-	s.awaitUnserved()
-	s.refuses(visitor, "--restored") // the others' absence is no new evidence
+	s.awaitNoServers()
+	s.wantRefusal(visitor, "--restored") // the others' absence is no new evidence
 
 	peer.Need(s, os.Remove(seen))
 	s.restartServers()
-	s.finds("", "")
-	poll.UntilNil(s, patience, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
+	s.awaitFindings("", "")
+	poll.UntilNil(s, waitLimit, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
 
-	s.must(peer.Client(s, visitor.Addr(), patience).Create("/precious", nil, 0, zk.WorldACL(zk.PermAll)))
+	s.must(peer.Client(s, visitor.Addr(), waitLimit).Create("/precious", nil, 0, zk.WorldACL(zk.PermAll)))
 	s.stopServers()
-	s.rebuild()
-	s.obey(s.refuses(visitor, "there is no data")) // from a history that also has the rehearsal
+	s.rebuildEtcd()
+	s.followAdvice(s.wantRefusal(visitor, "there is no data")) // from a history that also has the rehearsal
 	s.create("/trial", 0)
 }
 
@@ -93,32 +93,32 @@ func TestRunningVisitorStopsOnlyItself(t *testing.T) {
 	peer.Need(s, err)
 	peer.EndWith(s, balancer.Close)
 	for _, visitor := range rehearsal.servers {
-		poll.Until(s, patience, "the visitor's verdict", func() bool { return visitor.Said("other servers serve") })
+		poll.Until(s, waitLimit, "the visitor's verdict", func() bool { return visitor.Said("other servers serve") })
 	}
 	s.must(holder.Set("/lock", nil, -1))
 	s.create("/after", 0)
-	s.finds("Q15", "a lock may have two holders")
+	s.awaitFindings("Q15", "a lock may have two holders")
 
 	s.stopServers()
-	s.awaitUnserved()
-	s.refuses(rehearsal.servers[0], "--restored") // it remembers that the others have served
+	s.awaitNoServers()
+	s.wantRefusal(rehearsal.servers[0], "--restored") // it remembers that the others have served
 }
 
-// The copy names the real quorum's writer, and has the secret that this writer accepts.
+// The copy of etcd holds the address of the real quorum's writer, and the secret that this writer accepts.
 func TestServerOnACopyEndsNoRealSession(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t, "--min-session-timeout", "3s")
 	holder := peer.Client(s, s.servers[0].Addr(), 3*time.Second)
 	s.must(holder.Create("/lock", nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll)))
-	s.finds("", "")
+	s.awaitFindings("", "")
 	rehearsal := s.clone()
-	rehearsal.awaitUnserved()
+	rehearsal.awaitNoServers()
 	guest := peer.Serve(s, 1, peer.HquorumOptions{EtcdEndpoints: []string{rehearsal.etcd.Endpoint()}})[0]
-	poll.Until(s, patience, "the session's end in the copy", func() bool { return guest.Said("its server is gone") })
+	poll.Until(s, waitLimit, "the session's end in the copy", func() bool { return guest.Said("its server is gone") })
 	s.must(holder.Set("/lock", nil, -1))
 }
 
-// After a real restore, a server that remembers nothing may start first. The operator then decides.
+// After a real restore, a server without saved state may start first. The operator then has to decide.
 func TestRestoreBesideAnUnawareServer(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t)
@@ -129,12 +129,12 @@ func TestRestoreBesideAnUnawareServer(t *testing.T) {
 	s.stopServers()
 	restore()
 	peer.Need(s, s.servers[0].Restart())
-	s.refuses(s.servers[1], "start once with --restored")
-	s.says(`(?s)CRITICAL +Q15 .*two\s+holders.*--restored.*SEEN`, "doctor")
+	s.wantRefusal(s.servers[1], "start once with --restored")
+	s.wantOutput(`(?s)CRITICAL +Q15 .*two\s+holders.*--restored.*SEEN`, "doctor")
 	s.servers[1].SetEnv("HQUORUM_RESTORED=true")
 	peer.Need(s, s.servers[1].Restart())
 	s.create("/lock", zk.FlagEphemeral)
-	s.finds("Q10", "")
+	s.awaitFindings("Q10", "")
 }
 
 func TestLeftOverRestoredEndsNoSession(t *testing.T) {
@@ -143,7 +143,7 @@ func TestLeftOverRestoredEndsNoSession(t *testing.T) {
 	holder := s.create("/lock", zk.FlagEphemeral)
 	s.servers[1].SetEnv("HQUORUM_RESTORED=true")
 	peer.Need(s, s.servers[1].Restart())
-	s.finds("", "")
+	s.awaitFindings("", "")
 	s.must(holder.Set("/lock", nil, -1))
 }
 
@@ -157,9 +157,9 @@ func TestMoveToAnotherEtcd(t *testing.T) {
 	s.must(s.run("snapshot", "save", "--etcd-endpoints", old, "tree.snap"))
 	s.must(s.run("snapshot", "restore", "--etcd-endpoints", s.etcd.Endpoint(), "--keep-sessions", "tree.snap"))
 	for _, h := range s.servers {
-		point(h, s.etcd.Endpoint())
+		setEndpoints(h, s.etcd.Endpoint())
 	}
 	s.restartServers()
-	poll.UntilNil(s, patience, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
-	s.finds("", "")
+	poll.UntilNil(s, waitLimit, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
+	s.awaitFindings("", "")
 }

@@ -18,15 +18,15 @@ func TestServersShareNoDirectory(t *testing.T) {
 	s.create("/precious", 0)
 	serve := []string{"serve", "--listen", "127.0.0.1:0", "--data-dir", "data"}
 	own := append([]string{"serve", "--etcd-endpoints", s.etcd.Endpoint()}, serve[1:]...)
-	s.says("is held by process .* a --data-dir of its own", own...)
+	s.wantOutput("is held by process .* a --data-dir of its own", own...)
 	s.stopServers()
-	s.says("belongs to a server of the prefix /hquorum/", append(own, "--prefix", "/other/")...)
-	s.says("belongs to a server on your own etcd", serve...)
+	s.wantOutput("belongs to a server of the prefix /hquorum/", append(own, "--prefix", "/other/")...)
+	s.wantOutput("belongs to a server on your own etcd", serve...)
 
 	trial := peer.Serve(s, 1, peer.HquorumOptions{})[0]
-	peer.Need(s, trial.Terminate(patience))
+	peer.Need(s, trial.Terminate(waitLimit))
 	peer.Need(s, os.Rename(trial.DataDir(), filepath.Join(s.servers[0].Dir, "hquorum-data")))
-	s.says("belongs to a server with an embedded etcd", own[:len(own)-2]...)
+	s.wantOutput("belongs to a server with an embedded etcd", own[:len(own)-2]...)
 
 	s.restartServers()
 	s.create("/precious/child", 0)
@@ -39,11 +39,11 @@ func TestServerNeedsAWritableDirectory(t *testing.T) {
 		"serve", "--etcd-endpoints", s.etcd.Endpoint(), "--listen", "127.0.0.1:0",
 		"--data-dir", filepath.Join(s.servers[0].LogFile, "below-a-file"),
 	}
-	s.says("give the server a directory that it can write to", serve...)
-	s.says("give the server a directory that it can write to", append(serve, "--check")...)
+	s.wantOutput("give the server a directory that it can write to", serve...)
+	s.wantOutput("give the server a directory that it can write to", append(serve, "--check")...)
 }
 
-// The real etcd looks restored to a server that has used a copy, and nobody is there to dispute that.
+// To a server that has used a copy, the real etcd looks restored, and no other server is running to dispute that.
 func TestLoneVisitorOfACopyEndsNoSession(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t)
@@ -51,14 +51,14 @@ func TestLoneVisitorOfACopyEndsNoSession(t *testing.T) {
 	s.stopServers()
 	rehearsal := s.clone()
 	rehearsal.servers = s.servers[1:]
-	point(visitor, rehearsal.etcd.Endpoint())
+	setEndpoints(visitor, rehearsal.etcd.Endpoint())
 	rehearsal.restartServers()
 	rehearsal.create("/trial", 0).Close()
 	rehearsal.stopServers()
 
-	s.awaitUnserved()
-	point(visitor, s.etcd.Endpoint())
-	s.refuses(visitor, "writes that etcd lacks, at "+rehearsal.etcd.Endpoint())
+	s.awaitNoServers()
+	setEndpoints(visitor, s.etcd.Endpoint())
+	s.wantRefusal(visitor, "writes that etcd lacks, at "+rehearsal.etcd.Endpoint())
 	peer.Need(s, s.servers[0].Restart())
-	poll.UntilNil(s, patience, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
+	poll.UntilNil(s, waitLimit, "the lock", func() error { _, err := holder.Set("/lock", nil, -1); return err })
 }

@@ -23,32 +23,32 @@ func TestEtcdFillsUp(t *testing.T) {
 		s.startSmallEtcd()
 		endpoint := s.etcd.Endpoint()
 		s.serve(endpoint)
-		s.finds("", "")
-		s.says("history +never compacted.* ok", "check-backend", "--etcd-endpoints", endpoint)
-		s.exports(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(smallQuota)))
-		s.fill(81, s.neighboursData)
-		s.finds("Q17 Q18", "of its quota of 32 MiB")
-		s.says("database .* of 32 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
-		poll.Until(s, patience, "a full database", func() bool {
+		s.awaitFindings("", "")
+		s.wantOutput("history +never compacted.* ok", "check-backend", "--etcd-endpoints", endpoint)
+		s.wantMetric(fmt.Sprintf("hquorum_database_quota_bytes{endpoint=%q} %g", endpoint, float64(smallQuota)))
+		s.fill(81, s.writeNeighbourData)
+		s.awaitFindings("Q17 Q18", "of its quota of 32 MiB")
+		s.wantOutput("database .* of 32 MiB +risky", "check-backend", "--etcd-endpoints", endpoint)
+		poll.Until(s, waitLimit, "a full database", func() bool {
 			_, full := s.admin.Put(ctx, fmt.Sprint("/neighbour/", time.Now()), strings.Repeat("x", 200<<10))
 			return full != nil
 		})
-		s.finds("Q15 Q17 Q18", "alarm disarm")
-		s.says("NOSPACE", "health")
-		s.says("NOSPACE", "doctor")
+		s.awaitFindings("Q15 Q17 Q18", "alarm disarm")
+		s.wantOutput("NOSPACE", "health")
+		s.wantOutput("NOSPACE", "doctor")
 
 		deleted, err := s.admin.Delete(ctx, "/neighbour", clientv3.WithPrefix())
 		peer.Need(s, err)
 		s.must(s.admin.Compact(ctx, deleted.Header.Revision, clientv3.WithCompactPhysical()))
 		s.must(s.admin.Defragment(ctx, endpoint))
 		s.must(s.admin.AlarmDisarm(ctx, &clientv3.AlarmMember{}))
-		s.finds("", "")
-		s.says("history +compacted at least once +ok", "check-backend", "--etcd-endpoints", endpoint)
+		s.awaitFindings("", "")
+		s.wantOutput("history +compacted at least once +ok", "check-backend", "--etcd-endpoints", endpoint)
 		s.create("/after", 0)
 	})
 }
 
-func TestCertificateForEtcdEnds(t *testing.T) {
+func TestExpiringEtcdCertificatesAreReported(t *testing.T) {
 	suite.In(t, suite.Compat)
 	onBothVersions(t, func(s *site) {
 		dir, authority := s.TempDir(), certstest.NewAuthority(s, "ca")
@@ -63,16 +63,16 @@ func TestCertificateForEtcdEnds(t *testing.T) {
 			"--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", theirs, "--key-file", theirs,
 		}})
 		s.serve(secure, "--etcd-cacert", ca, "--etcd-cert", ours, "--etcd-key", ours)
-		s.finds("Q6", "file of that etcd member")
+		s.awaitFindings("Q6", "file of that etcd member")
 		issue("etcd", 99)
 		issue("hquorum", 2)
-		s.finds("Q6", "--etcd-cert")
+		s.awaitFindings("Q6", "--etcd-cert")
 		issue("hquorum", -1)
 		peer.Need(s, s.etcd.Restart())
-		s.finds("Q15 Q6", "but etcd refuses hquorum")
-		s.says("tls: .*certificate", "health")
+		s.awaitFindings("Q15 Q6", "but etcd refuses hquorum")
+		s.wantOutput("tls: .*certificate", "health")
 		issue("hquorum", 99)
-		s.finds("", "")
+		s.awaitFindings("", "")
 		s.create("/after", 0)
 	})
 }
@@ -104,21 +104,21 @@ func TestLoginIsRefused(t *testing.T) {
 		s.startEtcd(peer.EtcdOptions{Args: []string{"--bcrypt-cost=4"}})
 		s.requireLogins()
 		s.serve(s.etcd.Endpoint(), "--etcd-user", "hq", "--etcd-password", "hq")
-		s.finds("", "")
+		s.awaitFindings("", "")
 		s.must(s.admin.UserRevokeRole(ctx, "hq", "hq"))
-		s.finds("Q15", "permission denied")
+		s.awaitFindings("Q15", "permission denied")
 		s.must(s.admin.UserDelete(ctx, "hq"))
-		s.finds("Q15", "authentication failed")
+		s.awaitFindings("Q15", "authentication failed")
 		s.addUser("hq")
-		s.finds("", "")
+		s.awaitFindings("", "")
 		s.create("/after", 0)
 	})
 }
 
-// grow adds a member to etcd. cluster lists the present ones, and the result includes the new one.
-func (s *site) grow(name, cluster string) string {
+// addEtcdMember adds a member to etcd. cluster lists the present ones, and the result includes the new one.
+func (s *site) addEtcdMember(name, cluster string) string {
 	url := "http://" + peer.FreeAddress(s)
-	poll.UntilNil(s, patience, "etcd to accept a member", func() error {
+	poll.UntilNil(s, waitLimit, "etcd to accept a member", func() error {
 		_, err := s.admin.MemberAdd(s.Context(), []string{url})
 		return err
 	})
@@ -135,52 +135,53 @@ func TestEtcdMembersChange(t *testing.T) {
 	onBothVersions(t, func(s *site) {
 		use := func(endpoints ...string) {
 			for _, h := range s.servers {
-				point(h, endpoints...)
+				setEndpoints(h, endpoints...)
 			}
 			s.restartServers()
 		}
 		s.startEtcd(peer.EtcdOptions{})
 		removed, a := s.etcd, s.etcd.Endpoint()
 		s.serve(a)
-		cluster := s.grow("b", "test="+s.etcd.PeerURL())
+		cluster := s.addEtcdMember("b", "test="+s.etcd.PeerURL())
 		b := s.etcd.Endpoint()
-		s.grow("c", cluster)
+		s.addEtcdMember("c", cluster)
 		c := s.etcd.Endpoint()
-		s.finds("Q19", c+" is not listed")
+		s.awaitFindings("Q19", c+" is not listed")
 
 		balancer, err := link.New(b, link.Options{})
 		peer.Need(s, err)
 		peer.EndWith(s, balancer.Close)
 		use(balancer.Addr())
-		s.finds("", "survives 1 failure")
+		s.awaitFindings("", "survives 1 failure")
 		use(a, b, c)
-		s.finds("", "survives 1 failure")
+		s.awaitFindings("", "survives 1 failure")
 
 		first, err := s.admin.Status(s.Context(), a)
 		peer.Need(s, err)
-		poll.UntilNil(s, patience, "etcd to remove a member", func() error {
+		poll.UntilNil(s, waitLimit, "etcd to remove a member", func() error {
 			_, err := s.admin.MemberRemove(s.Context(), first.Header.MemberId)
 			return err
 		})
-		s.finds("Q19", a+" is not a member")
+		s.awaitFindings("Q19", a+" is not a member")
 
 		peer.Need(s, removed.Kill())
 		s.startEtcd(peer.EtcdOptions{Addr: a})
 		for range 4 { // each start is an election, so the stranger leads in a later term
 			peer.Need(s, s.etcd.Restart())
 		}
-		s.finds("Q19", a+" belongs to another etcd")
+		s.awaitFindings("Q19", a+" belongs to another etcd")
 		for range 10 {
 			s.create("/beside-a-stranger", zk.FlagSequence)
 		}
-		s.refuses(s.servers[1], "different clusters ("+a+" to ")
+		s.wantRefusal(s.servers[1], "different clusters ("+a+" to ")
 		use(b, c)
-		s.finds("", "survives no failure")
+		s.awaitFindings("", "survives no failure")
 	})
 }
 
-// Behind grpc-proxy, the advised limit works, a sync passes a neighbour's write, and there is a history.
-func TestBehindProxy(t *testing.T) {
+// Behind grpc-proxy, the recommended --jute-maxbuffer works, a sync returns after another program's write, and the
+// history is recorded.
+func TestServersWorkBehindGRPCProxy(t *testing.T) {
 	suite.In(t, suite.Compat)
 	onBothVersions(t, func(s *site) {
 		s.startEtcd(peer.EtcdOptions{})
@@ -189,13 +190,13 @@ func TestBehindProxy(t *testing.T) {
 		peer.EndWith(s, proxy.Kill)
 		const advised = 778240
 		s.serve(address, "--jute-maxbuffer", fmt.Sprint(advised))
-		s.says(fmt.Sprint("this with --jute-maxbuffer ", advised), "check-backend", "--etcd-endpoints", address)
+		s.wantOutput(fmt.Sprint("this with --jute-maxbuffer ", advised), "check-backend", "--etcd-endpoints", address)
 		c := s.create("/large", 0)
 		s.must(c.Set("/large", make([]byte, advised-100), -1))
 		s.must(s.admin.Put(s.Context(), "/neighbour", ""))
 		s.must(c.Sync("/"))
-		s.finds("", "survives 1 failure")
-		poll.UntilNil(s, patience, "the history", func() error {
+		s.awaitFindings("", "survives 1 failure")
+		poll.UntilNil(s, waitLimit, "the history", func() error {
 			_, err := s.run("znode", "/large", "--at", time.Now().Add(-time.Second).Format(time.RFC3339))
 			return err
 		})

@@ -13,11 +13,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestExternalLimits: what a server was configured to is found out, and one that
-// cannot do what is needed is refused with what to do.
-func TestExternalLimits(t *testing.T) {
+// The limits of an etcd server are detected without changing it. If they are too low, the error explains what to do.
+func TestExternalLimitsAreDetected(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t, "--max-txn-ops=200", "--max-request-bytes=3000000")
+	e := startEtcdProcess(t, "--max-txn-ops=200", "--max-request-bytes=3000000")
 	c := backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, MaxBuffer: 2000000, Log: zerolog.Nop()}
 	b, err := backend.External(t.Context(), c)
 	if err != nil {
@@ -49,11 +48,11 @@ func TestExternalLimits(t *testing.T) {
 	}
 }
 
-// TestExternalRole: a user that may do what docs/etcd.md grants is enough, and
-// one that may less is told what is missing, and is let in nowhere (CVE-2018-8012).
-func TestExternalRole(t *testing.T) {
+// The permissions in docs/etcd.md are sufficient. A user with fewer is refused, with an error that names what is
+// missing (CVE-2018-8012).
+func TestExternalRoleNeedsOnlyItsPrefix(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t)
+	e := startEtcdProcess(t)
 	root, err := backend.External(t.Context(),
 		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
 	if err != nil {
@@ -92,10 +91,10 @@ func TestExternalRole(t *testing.T) {
 	}
 }
 
-// TestExternalFull: a server at its quota is refused with what to do.
-func TestExternalFull(t *testing.T) {
+// An etcd that has reached its quota is refused, and the error explains what to do.
+func TestExternalRefusesAFullEtcd(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t, "--quota-backend-bytes=16777216")
+	e := startEtcdProcess(t, "--quota-backend-bytes=16777216")
 	c := backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()}
 	b, err := backend.External(t.Context(), c)
 	if err != nil {
@@ -111,9 +110,8 @@ func TestExternalFull(t *testing.T) {
 	}
 }
 
-// TestPD: it is recognised, its keys are left alone, and what it does differently
-// is known.
-func TestPD(t *testing.T) {
+// PD is recognized, prefixes that overlap its own keys are refused, and the check reports how it differs from etcd.
+func TestPDIsRecognizedAndItsPrefixesAreRefused(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	for _, members := range []int{1, 3} {
 		pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members,

@@ -20,14 +20,14 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	remote "github.com/hquorum/hquorum/internal/etcd/external"
+	"github.com/hquorum/hquorum/internal/etcd/external"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-func TestExternal(t *testing.T) {
+func TestExternalConnectsToAnyWorkingEndpoint(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t)
+	e := startEtcdProcess(t)
 	nobody := peer.FreeAddress(t)
 	for _, endpoints := range [][]string{{e.Endpoint()}, {"http://" + e.Endpoint()}, {nobody, e.Endpoint()}} {
 		b, err := backend.External(t.Context(),
@@ -47,9 +47,9 @@ func TestExternal(t *testing.T) {
 	}
 }
 
-func TestExternalUser(t *testing.T) {
+func TestExternalUserNeedsTheRightPassword(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t)
+	e := startEtcdProcess(t)
 	b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{e.Endpoint()},
 		Log: zerolog.Nop()})
 	if err != nil {
@@ -82,11 +82,10 @@ func TestExternalUser(t *testing.T) {
 	}
 }
 
-// TestExternalPasswordChanged: who reads the password from a file goes on when it is changed
-// in both places.
-func TestExternalPasswordChanged(t *testing.T) {
+// A client that reads its password from a file keeps working when the password changes in both etcd and the file.
+func TestExternalRereadsAChangedPasswordFile(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	e := etcdProcess(t)
+	e := startEtcdProcess(t)
 	root, err := backend.External(t.Context(),
 		backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()})
 	if err != nil {
@@ -134,9 +133,9 @@ func TestExternalPasswordChanged(t *testing.T) {
 	}
 }
 
-// TestExternalTLS: certificates on both sides, in front of a real etcd. Who shows no
-// good one is let in nowhere (CVE-2018-8012).
-func TestExternalTLS(t *testing.T) {
+// TestExternalTLSNeedsTrustOnBothSides uses mutual TLS in front of a real etcd. A client without a valid certificate is
+// refused (CVE-2018-8012).
+func TestExternalTLSNeedsTrustOnBothSides(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	own, err := transport.SelfCert(zap.NewNop(), t.TempDir(), []string{"127.0.0.1:0"}, 1, x509.ExtKeyUsageClientAuth)
 	if err != nil {
@@ -147,19 +146,19 @@ func TestExternalTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	endpoint := "https://" + terminate(t, own, etcdProcess(t).Endpoint())
+	endpoint := "https://" + startTLSProxy(t, own, startEtcdProcess(t).Endpoint())
 	for name, c := range map[string]struct {
-		tls  remote.TLS
+		tls  external.TLS
 		want error
 	}{
-		"both known":            {remote.TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}, nil},
-		"server trusted anyway": {remote.TLS{Insecure: true, Cert: own.CertFile, Key: own.KeyFile}, nil},
-		"server unknown": {remote.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile},
+		"both known":            {external.TLS{CA: own.CertFile, Cert: own.CertFile, Key: own.KeyFile}, nil},
+		"server trusted anyway": {external.TLS{Insecure: true, Cert: own.CertFile, Key: own.KeyFile}, nil},
+		"server unknown": {external.TLS{CA: stranger.CertFile, Cert: own.CertFile, Key: own.KeyFile},
 			backend.ErrRefused},
-		"system CAs": {remote.TLS{}, backend.ErrRefused},
-		"client unknown": {remote.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile},
+		"system CAs": {external.TLS{}, backend.ErrRefused},
+		"client unknown": {external.TLS{CA: own.CertFile, Cert: stranger.CertFile, Key: stranger.KeyFile},
 			backend.ErrRefused},
-		"client nameless": {remote.TLS{CA: own.CertFile}, backend.ErrRefused},
+		"client nameless": {external.TLS{CA: own.CertFile}, backend.ErrRefused},
 	} {
 		b, err := backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{endpoint}, TLS: c.tls,
 			DialTimeout: time.Second, Log: zerolog.Nop()})
@@ -176,7 +175,7 @@ func TestExternalTLS(t *testing.T) {
 	}
 }
 
-// splice carries what a client says and hears behind its TLS, until either side ends.
+// splice completes the TLS handshake, and copies data between the client and target until either side closes.
 func splice(ctx context.Context, front *tls.Conn, target string) {
 	if front.HandshakeContext(ctx) != nil {
 		return
@@ -197,9 +196,9 @@ func splice(ctx context.Context, front *tls.Conn, target string) {
 	<-back
 }
 
-// terminate listens with TLS in front of target, for clients that show the same
-// certificate, until the test ends.
-func terminate(t *testing.T, info transport.TLSInfo, target string) string {
+// startTLSProxy terminates TLS in front of target until the test ends, and returns its address. Clients must present
+// the proxy's own certificate.
+func startTLSProxy(t *testing.T, info transport.TLSInfo, target string) string {
 	t.Helper()
 	pair, err := tls.LoadX509KeyPair(info.CertFile, info.KeyFile)
 	if err != nil {
@@ -236,9 +235,9 @@ func terminate(t *testing.T, info transport.TLSInfo, target string) string {
 	return listener.Addr().String()
 }
 
-func TestExternalUnreachable(t *testing.T) {
+func TestExternalUnreachableErrorNamesTheCause(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts, says nothing
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts, but never responds
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +261,7 @@ func TestExternalUnreachable(t *testing.T) {
 	}
 	missing := filepath.Join(t.TempDir(), "ca.pem")
 	_, err = backend.External(t.Context(), backend.ExternalConfig{Endpoints: []string{"https://127.0.0.1:1"},
-		TLS: remote.TLS{CA: missing}})
+		TLS: external.TLS{CA: missing}})
 	if !errors.Is(err, backend.ErrRefused) || !errors.Is(err, os.ErrNotExist) ||
 		!strings.Contains(err.Error(), missing) {
 		t.Errorf("no such CA: %v", err)

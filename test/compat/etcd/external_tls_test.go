@@ -12,7 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/internal/backend"
-	remote "github.com/hquorum/hquorum/internal/etcd/external"
+	"github.com/hquorum/hquorum/internal/etcd/external"
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
@@ -84,10 +84,10 @@ func (g *gate) drop() {
 func TestRenewedCertificates(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	first, second := certstest.NewAuthority(t, "first"), certstest.NewAuthority(t, "second")
-	g := openGate(t, etcdProcess(t).Endpoint())
+	g := openGate(t, startEtcdProcess(t).Endpoint())
 	g.turn(t, first)
 	dir := t.TempDir()
-	files := remote.TLS{CA: first.Write(t, dir, "ca.pem")}
+	files := external.TLS{CA: first.Write(t, dir, "ca.pem")}
 	write := func(ca *certstest.Authority) {
 		own := ca.Issue(t, certstest.Spec{Name: "shim"})
 		files.Cert, files.Key = certstest.Write(t, dir, "cert.pem", own.CertPEM()), certstest.Write(t, dir, "key.pem",

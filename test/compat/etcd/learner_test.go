@@ -24,14 +24,14 @@ func TestStaticEtcdWithLearner(t *testing.T) {
 	}})
 	s.serve(s.etcd.Endpoint() + "," + voter.Endpoint())
 	s.create("/beside-a-learner", 0)
-	s.says("learner", "quorum")
+	s.wantOutput("learner", "quorum")
 
-	poll.UntilNil(t, patience, "etcd to promote the learner", func() error {
+	poll.UntilNil(t, waitLimit, "etcd to promote the learner", func() error {
 		_, err := admin.MemberPromote(t.Context(), added.Member.ID)
 		return err
 	})
 	for _, h := range s.servers {
-		point(h, s.etcd.Endpoint())
+		setEndpoints(h, s.etcd.Endpoint())
 	}
 	s.restartServers()
 	if found, _, err := s.create("/after", 0).Exists("/beside-a-learner"); !found || err != nil {

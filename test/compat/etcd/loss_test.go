@@ -18,20 +18,20 @@ import (
 // version. For PD's version, the backup is a copy of the directory.
 func (s *site) backUp(flags ...string) (restore func()) {
 	backup := filepath.Join(s.TempDir(), "backup")
-	if !s.ofPD {
+	if !s.pdVersion {
 		peer.Need(s, s.etcd.Snapshot(s.Context(), backup))
 		return func() { peer.Need(s, errors.Join(s.etcd.Restore(s.Context(), backup, flags...), s.etcd.Restart())) }
 	}
 	data := s.etcd.DataDir()
 	peer.Need(s, errors.Join(s.etcd.Kill(), os.CopyFS(backup, os.DirFS(data)), s.etcd.Restart()))
-	s.finds("", "")
+	s.awaitFindings("", "")
 	return func() {
 		peer.Need(s, errors.Join(s.etcd.Kill(), os.RemoveAll(data), os.Rename(backup, data), s.etcd.Restart()))
 	}
 }
 
-// writeBack restores the file that `snapshot save` has written.
-func (s *site) writeBack() {
+// restoreSnapshot restores the file that `snapshot save` has written.
+func (s *site) restoreSnapshot() {
 	s.Helper()
 	s.stopServers()
 	s.must(s.run("snapshot", "restore", "--etcd-endpoints", s.etcd.Endpoint(), "--force", "/hquorum/", "tree.snap"))
@@ -56,7 +56,7 @@ func TestRestoreEndsSessions(t *testing.T) {
 				s.startEtcd(peer.EtcdOptions{})
 				s.serve(s.etcd.Endpoint())
 				if !c.directory {
-					s.dropDirectories()
+					s.useDefaultDataDirs()
 				}
 				old := s.create("/lock", zk.FlagEphemeral)
 				session, restore := old.SessionID(), s.backUp(c.flags...)
@@ -67,10 +67,10 @@ func TestRestoreEndsSessions(t *testing.T) {
 				}
 				restore()
 				if c.running {
-					s.finds("Q10 Q15", "start each once with --restored")
-					s.says("503.*went back in time", "health")
-				} else if c.forgotten { // no server can know, so the operator says it
-					s.forget(s.servers...)
+					s.awaitFindings("Q10 Q15", "start each once with --restored")
+					s.wantOutput("503.*went back in time", "health")
+				} else if c.forgotten { // no server can detect the restore, so the operator declares it
+					s.wipeDataDirs(s.servers...)
 					s.servers[0].SetEnv("HQUORUM_RESTORED=true")
 				}
 				s.restartServers()
@@ -79,12 +79,12 @@ func TestRestoreEndsSessions(t *testing.T) {
 				if err != nil || lock.Czxid <= lost.Mzxid {
 					s.Errorf("got the lock %+v, %v; want a zxid above the lost %d", lock, err, lost.Mzxid)
 				}
-				poll.Until(s, patience, "the old session's end", func() bool { return old.SessionID() != session })
-				s.finds("Q10", "")
+				poll.Until(s, waitLimit, "the old session's end", func() bool { return old.SessionID() != session })
+				s.awaitFindings("Q10", "")
 
 				s.restartServers() // the new session has lost nothing
 				s.must(s.create("/lost", 0).Set("/lock", nil, -1))
-				s.finds("Q10", "")
+				s.awaitFindings("Q10", "")
 			})
 		})
 	}
@@ -98,12 +98,12 @@ func TestDeletedKeysAreRescued(t *testing.T) {
 				s.startEtcd(peer.EtcdOptions{})
 				s.serve(s.etcd.Endpoint())
 				if dir != "data" {
-					s.dropDirectories()
+					s.useDefaultDataDirs()
 				}
 				s.create("/precious", 0)
 				s.must(s.admin.Delete(s.Context(), "/hquorum/"+prefix, clientv3.WithPrefix()))
-				s.finds("Q15", "somebody deleted")
-				s.says("somebody deleted", "health")
+				s.awaitFindings("Q15", "somebody deleted")
+				s.wantOutput("somebody deleted", "health")
 				if prefix == "l/" {
 					s.create("/later", 0)
 				}
@@ -114,10 +114,10 @@ func TestDeletedKeysAreRescued(t *testing.T) {
 					s.Error("a backup of the remains has succeeded; want an error")
 				}
 				s.must(s.run("snapshot", "save", "--data-dir", dir, "tree.snap"))
-				s.writeBack()
+				s.restoreSnapshot()
 				s.restartServers()
 				s.create("/precious/child", 0)
-				s.finds("", "")
+				s.awaitFindings("", "")
 			})
 		})
 	}

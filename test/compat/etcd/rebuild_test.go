@@ -17,29 +17,29 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// rebuild replaces etcd with an empty one that has the same address, and another cluster ID.
-func (s *site) rebuild() {
+// rebuildEtcd replaces etcd with an empty one that has the same address, and another cluster ID.
+func (s *site) rebuildEtcd() {
 	peer.Need(s, s.etcd.Kill())
 	s.startEtcd(peer.EtcdOptions{Addr: s.etcd.Endpoint()})
 }
 
-// program opens a quorum in this process, as a Go program does.
-func (s *site) program() *hquorum.Quorum {
+// openLibrary opens a quorum in this process, as a Go program does.
+func (s *site) openLibrary() *hquorum.Quorum {
 	q, err := hquorum.Open(s.Context(), hquorum.Options{Endpoints: []string{s.etcd.Endpoint()}, Parent: "/go"})
 	peer.Need(s, err)
 	peer.EndWith(s, q.Close)
 	return q
 }
 
-// obey runs the commands in a message, and checks that the servers have /precious afterwards.
-func (s *site) obey(message string) {
+// followAdvice runs the commands that a message recommends, and checks that the servers have /precious afterwards.
+func (s *site) followAdvice(message string) {
 	s.stopServers()
-	for _, command := range s.printed(message) {
+	for _, command := range s.commandsIn(message) {
 		s.must(s.run(command...))
 	}
 	s.restartServers()
 	s.create("/precious/child", zk.FlagSequence)
-	s.finds("", "")
+	s.awaitFindings("", "")
 }
 
 func TestLostEtcdIsRescuedFromTheHistory(t *testing.T) {
@@ -47,76 +47,77 @@ func TestLostEtcdIsRescuedFromTheHistory(t *testing.T) {
 	s := newSite(t)
 	s.create("/precious", 0)
 	peer.Need(s, s.etcd.Kill())
-	s.finds("Q1", "snapshot save --zk-data")
+	s.awaitFindings("Q1", "snapshot save --zk-data")
 	advice, err := s.run("snapshot", "save", "--data-dir", "data", "hourly.snap")
 	if err == nil {
 		t.Fatal("a backup has succeeded while etcd was away; want an error")
 	}
-	s.rebuild()
-	s.obey(advice[strings.LastIndex(advice, "if etcd is lost"):])
+	s.rebuildEtcd()
+	s.followAdvice(advice[strings.LastIndex(advice, "if etcd is lost"):])
 
 	s.stopServers()
-	s.rebuild()
-	s.obey(s.refuses(s.servers[0], "there is no data"))
+	s.rebuildEtcd()
+	s.followAdvice(s.wantRefusal(s.servers[0], "there is no data"))
 }
 
 func TestRebuiltEtcdIsRescuedFromMemory(t *testing.T) {
 	suite.In(t, suite.Compat)
 	s := newSite(t, "--keep-history", "0")
-	s.dropDirectories()
+	s.useDefaultDataDirs()
 	s.create("/precious", 0)
-	s.rebuild()
-	s.finds("Q1 Q15", "hquorum snapshot save tree.snap")
-	s.says("warning: .* memory, and may be out of date", "snapshot", "save", "--data-dir", "hquorum-data", "tree.snap")
-	s.writeBack()
+	s.rebuildEtcd()
+	s.awaitFindings("Q1 Q15", "hquorum snapshot save tree.snap")
+	s.wantOutput("warning: .* memory, and may be out of date",
+		"snapshot", "save", "--data-dir", "hquorum-data", "tree.snap")
+	s.restoreSnapshot()
 	s.restartServers()
 	s.create("/precious/child", 0)
 }
 
-func TestFirstComerHidesNothing(t *testing.T) {
+func TestTreeBootstrappedByAProgramHidesNoLoss(t *testing.T) {
 	suite.In(t, suite.Compat)
 	for _, relay := range []string{"auto", "off"} {
 		t.Run("relay "+relay, func(t *testing.T) {
 			s := newSite(t, "--relay-listen", relay)
 			s.create("/precious", 0)
 			s.stopServers()
-			s.forget(s.servers[1])
+			s.wipeDataDirs(s.servers[1])
 			s.servers[1].SetEnv("HQUORUM_REQUIRE_DATA=true")
-			s.restartServers() // the tree that they have founded themselves is fine
+			s.restartServers() // they accept a tree that they bootstrapped themselves
 			s.stopServers()
-			s.forget(s.servers[1])
-			s.rebuild()
-			peer.Need(s, s.program().Close())
+			s.wipeDataDirs(s.servers[1])
+			s.rebuildEtcd()
+			peer.Need(s, s.openLibrary().Close())
 			if relay == "auto" {
-				s.refuses(s.servers[1], "another program has founded")
+				s.wantRefusal(s.servers[1], "another program has founded")
 			}
-			s.obey(s.refuses(s.servers[0], "another program has founded"))
+			s.followAdvice(s.wantRefusal(s.servers[0], "another program has founded"))
 
 			s.stopServers()
-			s.forget(s.servers[1])
-			s.rebuild()
-			peer.Need(s, errors.Join(s.program().Close(), os.Remove(filepath.Join(s.servers[0].DataDir(), "SEEN"))))
+			s.wipeDataDirs(s.servers[1])
+			s.rebuildEtcd()
+			peer.Need(s, errors.Join(s.openLibrary().Close(), os.Remove(filepath.Join(s.servers[0].DataDir(), "SEEN"))))
 			s.restartServers() // the operator wants an empty quorum
 			s.create("/precious", 0)
 		})
 	}
 }
 
-func TestProgramsLearnThatTheyAreOut(t *testing.T) {
+func TestProgramsEndAfterARestoreButNotAnOutage(t *testing.T) {
 	suite.In(t, suite.Compat)
 	for why, token := range map[string]string{"went back in time": "etcd-cluster", "another cluster ID": "another"} {
 		t.Run(why, func(t *testing.T) {
 			s := newSite(t)
 			s.create("/job", 0)
 			s.create("/job/master", zk.FlagEphemeral)
-			q, c := s.program(), s.create("/other", 0)
+			q, c := s.openLibrary(), s.create("/other", 0)
 			job, jobEnds := context.WithCancelCause(t.Context())
 			go func() {
 				_, err := s.run("elect", "campaign", "--etcd-endpoints", s.etcd.Endpoint(), "--cluster", "/job",
 					"--server", "127.0.0.1,1", "--timeout", "1m")
 				jobEnds(err)
 			}()
-			poll.Until(t, patience, "the job to wait", func() bool {
+			poll.Until(t, waitLimit, "the job to wait", func() bool {
 				backups, _, _ := c.Children("/job/backup-masters")
 				return len(backups) > 0
 			})
@@ -124,15 +125,15 @@ func TestProgramsLearnThatTheyAreOut(t *testing.T) {
 			peer.Need(s, s.etcd.Kill())
 			time.Sleep(15 * time.Second) // longer than any limit on silence
 			peer.Need(s, s.etcd.Restart())
-			poll.UntilNil(t, patience, "the end of the outage", q.Health)
-			s.finds("", "")
+			poll.UntilNil(t, waitLimit, "the end of the outage", q.Health)
+			s.awaitFindings("", "")
 			peer.Need(s, errors.Join(q.Err(), context.Cause(job)))
 
 			restore := s.backUp("--initial-cluster-token", token)
 			s.create("/lost", 0)
 			s.stopServers()
 			restore()
-			poll.Until(t, patience, "the end of both", func() bool { return q.Err() != nil && job.Err() != nil })
+			poll.Until(t, waitLimit, "the end of both", func() bool { return q.Err() != nil && job.Err() != nil })
 			for _, err := range []error{q.Err(), context.Cause(job)} {
 				if !strings.Contains(err.Error(), why) {
 					t.Errorf("a program has ended with %v; want %q", err, why)
@@ -140,7 +141,7 @@ func TestProgramsLearnThatTheyAreOut(t *testing.T) {
 			}
 			s.restartServers()
 			s.create("/job/master", zk.FlagEphemeral) // the old session has ended
-			peer.Need(s, s.program().Health())
+			peer.Need(s, s.openLibrary().Health())
 		})
 	}
 }

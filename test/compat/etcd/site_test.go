@@ -23,16 +23,16 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// patience bounds each wait of an operator.
-const patience = 90 * time.Second
+// waitLimit is the longest that a test waits for any one step.
+const waitLimit = 90 * time.Second
 
 // site is an etcd with hquorum servers on it, as their operator sees them.
 type site struct {
 	*testing.T
-	ofPD    bool
-	etcd    *peer.Etcd
-	admin   *clientv3.Client
-	servers []*peer.Hquorum
+	pdVersion bool
+	etcd      *peer.Etcd
+	admin     *clientv3.Client
+	servers   []*peer.Hquorum
 }
 
 // onBothVersions runs a test on PD's version of etcd, and on the newest.
@@ -41,7 +41,7 @@ func onBothVersions(t *testing.T, test func(*site)) {
 	for _, version := range []string{peer.PDEtcdVersion, peer.EtcdVersion} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			test(&site{T: t, ofPD: version == peer.PDEtcdVersion})
+			test(&site{T: t, pdVersion: version == peer.PDEtcdVersion})
 		})
 	}
 }
@@ -51,11 +51,11 @@ func (s *site) must(_ any, err error) {
 	peer.Need(s, err)
 }
 
-// startEtcd starts a member, which becomes the one that the administrator talks to.
+// startEtcd starts an etcd member, and connects s.admin to it.
 func (s *site) startEtcd(o peer.EtcdOptions) {
 	s.Helper()
 	var err error
-	o.OfPD = s.ofPD
+	o.OfPD = s.pdVersion
 	s.etcd, err = peer.StartEtcd(s.Context(), o)
 	peer.Need(s, err)
 	peer.EndWith(s, s.etcd.Stop)
@@ -82,7 +82,7 @@ func (s *site) stopServers() {
 	s.Helper()
 	for _, h := range s.servers {
 		if h.Alive() {
-			peer.Need(s, h.Terminate(patience))
+			peer.Need(s, h.Terminate(waitLimit))
 		}
 	}
 }
@@ -95,8 +95,8 @@ func (s *site) restartServers() {
 	}
 }
 
-// dropDirectories restarts the servers with the default of --data-dir.
-func (s *site) dropDirectories() {
+// useDefaultDataDirs restarts the servers with the default of --data-dir.
+func (s *site) useDefaultDataDirs() {
 	s.Helper()
 	for _, h := range s.servers {
 		h.Drop("--data-dir")
@@ -104,15 +104,15 @@ func (s *site) dropDirectories() {
 	s.restartServers()
 }
 
-// forget empties the data directories of stopped servers.
-func (s *site) forget(servers ...*peer.Hquorum) {
+// wipeDataDirs empties the data directories of stopped servers.
+func (s *site) wipeDataDirs(servers ...*peer.Hquorum) {
 	s.Helper()
 	for _, h := range servers {
 		peer.Need(s, os.RemoveAll(h.DataDir()))
 	}
 }
 
-// run runs a command beside the first server.
+// run runs an hquorum command in the first server's directory, against its admin port.
 func (s *site) run(args ...string) (string, error) {
 	h := s.servers[0]
 	cmd := exec.CommandContext(s.Context(), h.Binary(), args...)
@@ -124,8 +124,8 @@ func (s *site) run(args ...string) (string, error) {
 	return string(out), err
 }
 
-// says checks that the output of a command matches a pattern.
-func (s *site) says(pattern string, args ...string) {
+// wantOutput checks that the output of a command matches a pattern.
+func (s *site) wantOutput(pattern string, args ...string) {
 	s.Helper()
 	out, _ := s.run(args...)
 	if !regexp.MustCompile(pattern).MatchString(out) {
@@ -133,32 +133,33 @@ func (s *site) says(pattern string, args ...string) {
 	}
 }
 
-// exports checks that the first server's metrics have a line.
-func (s *site) exports(line string) {
+// wantMetric checks that the first server's metrics have a line.
+func (s *site) wantMetric(line string) {
 	s.Helper()
-	answer, err := http.Get("http://" + s.servers[0].AdminAddr() + "/metrics")
+	response, err := http.Get("http://" + s.servers[0].AdminAddr() + "/metrics")
 	peer.Need(s, err)
-	defer answer.Body.Close()
-	if text, err := io.ReadAll(answer.Body); !strings.Contains(string(text), line) {
+	defer response.Body.Close()
+	if text, err := io.ReadAll(response.Body); !strings.Contains(string(text), line) {
 		s.Errorf("got the metrics %s, %v; want %s", text, err, line)
 	}
 }
 
-// finds waits until exactly these rules fire, and the text is in a message, an advice or the summary.
-func (s *site) finds(rules, text string) {
+// awaitFindings waits until exactly these rules have findings, and text appears in the summary or in a finding's
+// message or advice.
+func (s *site) awaitFindings(rules, text string) {
 	s.Helper()
-	poll.UntilNil(s, patience, "the doctor", func() error {
+	poll.UntilNil(s, waitLimit, "the doctor", func() error {
 		var m apitypes.Members
 		out, err := s.run("quorum", "-o", "json")
 		if err = errors.Join(err, json.Unmarshal([]byte(out), &m)); err != nil {
 			return err
 		}
-		ids, said := []string{}, m.Summary
+		ids, report := []string{}, m.Summary
 		for _, a := range m.Problems {
-			ids, said = append(ids, a.Rule), said+"\n"+a.Message+" "+a.Advice
+			ids, report = append(ids, a.Rule), report+"\n"+a.Message+" "+a.Advice
 		}
-		if got := strings.Join(slices.Compact(ids), " "); got != rules || !strings.Contains(said, text) {
-			return fmt.Errorf("got %q: %s; want %q with %q", got, said, rules, text)
+		if got := strings.Join(slices.Compact(ids), " "); got != rules || !strings.Contains(report, text) {
+			return fmt.Errorf("got %q: %s; want %q with %q", got, report, rules, text)
 		}
 		return nil
 	})
@@ -167,30 +168,30 @@ func (s *site) finds(rules, text string) {
 // create creates a znode in a new session, which it returns.
 func (s *site) create(path string, flags int32) *zk.Conn {
 	s.Helper()
-	c := peer.Client(s, s.servers[0].Addr(), patience)
+	c := peer.Client(s, s.servers[0].Addr(), waitLimit)
 	s.must(c.Create(path, nil, flags, zk.WorldACL(zk.PermAll)))
 	return c
 }
 
-// point gives a server other endpoints from its next start on.
-func point(h *peer.Hquorum, endpoints ...string) {
+// setEndpoints gives a server other endpoints from its next start on.
+func setEndpoints(h *peer.Hquorum, endpoints ...string) {
 	h.Drop("--etcd-endpoints")
 	h.Replace(h.Binary(), "--etcd-endpoints", strings.Join(endpoints, ","))
 }
 
-// refuses checks that a server does not start, and returns its last words, which must contain a text.
-func (s *site) refuses(h *peer.Hquorum, text string) string {
+// wantRefusal checks that a server refuses to start, and returns the last line of its log, which must contain text.
+func (s *site) wantRefusal(h *peer.Hquorum, text string) string {
 	s.Helper()
 	err := h.Restart()
-	said := h.LogTail(1)
-	if err == nil || !strings.Contains(said, text) {
-		s.Fatalf("the start has ended with %v, and the log with %s; want a refusal with %q", err, said, text)
+	out := h.LogTail(1)
+	if err == nil || !strings.Contains(out, text) {
+		s.Fatalf("the start has ended with %v, and the log with %s; want a refusal with %q", err, out, text)
 	}
-	return said
+	return out
 }
 
-// printed returns the arguments of the commands in a message.
-func (s *site) printed(message string) (commands [][]string) {
+// commandsIn returns the arguments of the commands in a message.
+func (s *site) commandsIn(message string) (commands [][]string) {
 	s.Helper()
 	for _, found := range regexp.MustCompile("`hquorum ([^`]+)`").FindAllStringSubmatch(message, -1) {
 		commands = append(commands, strings.Fields(found[1]))

@@ -21,24 +21,23 @@ import (
 func TestStoreOnEtcd(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
-	conform(t, external(t, etcdProcess(t)).Conn)
+	runConformance(t, connectExternal(t, startEtcdProcess(t)).Conn)
 }
 
-// TestStoreOnPD runs on PD, or what stands in for it: other tenants write, leases live
-// for 5 s at least.
+// TestStoreOnPD runs on PD or its stand-in, where other tenants write too, and leases last at least 5 s.
 func TestStoreOnPD(t *testing.T) {
 	suite.In(t, suite.Compat)
 	t.Parallel()
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {
 			t.Parallel() // much of it waits for leases
-			conform(t, placed(t, members).Conn)
+			runConformance(t, connectPD(t, members).Conn)
 		})
 	}
 }
 
-// placed is PD with so many members.
-func placed(t *testing.T, members int) *backend.Backend {
+// connectPD starts a PD with the given number of members, and connects to it.
+func connectPD(t *testing.T, members int) *backend.Backend {
 	t.Helper()
 	pd, err := peer.StartPD(t.Context(), peer.PDOptions{Members: members})
 	if err != nil {
@@ -46,17 +45,17 @@ func placed(t *testing.T, members int) *backend.Backend {
 	}
 	peer.EndWith(t, pd.Stop)
 	c := backend.ExternalConfig{Endpoints: pd.Endpoints(), Log: zerolog.Nop()}
-	return ended(t)(backend.Open(t.Context(), backend.Options{External: c}))
+	return closeWithTest(t)(backend.Open(t.Context(), backend.Options{External: c}))
 }
 
-func external(t *testing.T, e *peer.Etcd) *backend.Backend {
+func connectExternal(t *testing.T, e *peer.Etcd) *backend.Backend {
 	t.Helper()
 	c := backend.ExternalConfig{Endpoints: []string{e.Endpoint()}, Log: zerolog.Nop()}
-	return ended(t)(backend.External(t.Context(), c))
+	return closeWithTest(t)(backend.External(t.Context(), c))
 }
 
-// etcdProcess runs an etcd process.
-func etcdProcess(t *testing.T, args ...string) *peer.Etcd {
+// startEtcdProcess runs an etcd process.
+func startEtcdProcess(t *testing.T, args ...string) *peer.Etcd {
 	t.Helper()
 	e, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Args: args})
 	if err != nil {
@@ -66,7 +65,7 @@ func etcdProcess(t *testing.T, args ...string) *peer.Etcd {
 	return e
 }
 
-func conform(t *testing.T, conn etcd.Conn) {
+func runConformance(t *testing.T, conn etcd.Conn) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t *testing.T, prefix string) store.Store { return open(t, conn, prefix) },
 		Compact: func(t *testing.T, rev store.Revision) {
@@ -87,8 +86,8 @@ func open(t *testing.T, conn etcd.Conn, prefix string) *etcd.Store {
 	return s
 }
 
-// ended closes a backend with the test.
-func ended(t *testing.T) func(*backend.Backend, error) *backend.Backend {
+// closeWithTest returns a function that fails t if a backend did not open, and otherwise closes it when t ends.
+func closeWithTest(t *testing.T) func(*backend.Backend, error) *backend.Backend {
 	return func(b *backend.Backend, err error) *backend.Backend {
 		t.Helper()
 		if err != nil {
@@ -108,15 +107,15 @@ func ended(t *testing.T) func(*backend.Backend, error) *backend.Backend {
 func TestRenewLogsInOnce(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	t.Parallel()
-	e := etcdProcess(t)
-	admin, ctx := external(t, e).Client, t.Context()
+	e := startEtcdProcess(t)
+	admin, ctx := connectExternal(t, e).Client, t.Context()
 	_, err := admin.UserAdd(ctx, "root", "secret")
 	_, role := admin.UserGrantRole(ctx, "root", "root")
 	_, enable := admin.AuthEnable(ctx)
 	if err := errors.Join(err, role, enable); err != nil {
 		t.Fatal(err)
 	}
-	b := ended(t)(backend.External(ctx, backend.ExternalConfig{
+	b := closeWithTest(t)(backend.External(ctx, backend.ExternalConfig{
 		Endpoints: []string{e.Endpoint()},
 		User:      "root",
 		Password:  "secret",

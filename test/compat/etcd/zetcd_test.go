@@ -15,8 +15,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// likeZetcd returns the address of a proxy that gives a quorum the quirks of zetcd.
-func likeZetcd(t *testing.T, quorum string) string {
+// startZetcdProxy returns the address of a proxy that gives a quorum the quirks of zetcd.
+func startZetcdProxy(t *testing.T, quorum string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	peer.Need(t, err)
@@ -48,7 +48,8 @@ func serveLikeZetcd(t *testing.T, client net.Conn, quorum string) {
 	}
 	defer server.Close()
 	var refusals sync.Map // by xid
-	go relay(server, io.MultiReader(strings.NewReader(string(first)), client), func(n int, request []byte) []byte {
+	requests := io.MultiReader(strings.NewReader(string(first)), client)
+	go relayFrames(server, requests, func(n int, request []byte) []byte {
 		switch op := proto.OpCode(binary.BigEndian.Uint32(request[4:])); {
 		case n > 0 && op == proto.OpGetACL:
 			refusals.Store(string(request[:4]), proto.APIError)
@@ -57,7 +58,7 @@ func serveLikeZetcd(t *testing.T, client net.Conn, quorum string) {
 		}
 		return request
 	})
-	relay(client, server, func(n int, reply []byte) []byte {
+	relayFrames(client, server, func(n int, reply []byte) []byte {
 		if n == 0 {
 			return reply[:len(reply)-1] // without the readOnly byte
 		}
@@ -68,8 +69,8 @@ func serveLikeZetcd(t *testing.T, client net.Conn, quorum string) {
 	})
 }
 
-// relay copies frames, and lets change replace each.
-func relay(to net.Conn, from io.Reader, change func(n int, frame []byte) []byte) {
+// relayFrames copies frames, and lets change replace each.
+func relayFrames(to net.Conn, from io.Reader, change func(n int, frame []byte) []byte) {
 	defer to.Close()
 	for n := 0; ; n++ {
 		frame, err := proto.ReadFrame(from, 1<<20)
@@ -81,11 +82,11 @@ func relay(to net.Conn, from io.Reader, change func(n int, frame []byte) []byte)
 	}
 }
 
-func TestTheWayFromZetcd(t *testing.T) {
+func TestMigrationFromZetcd(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	s := newSite(t)
 	old := peer.Serve(t, 1, peer.HquorumOptions{})[0]
-	zetcd, c := likeZetcd(t, old.Addr()), peer.Client(t, old.Addr(), patience)
+	zetcd, c := startZetcdProxy(t, old.Addr()), peer.Client(t, old.Addr(), waitLimit)
 	for _, path := range []string{"/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/replication"} {
 		s.must(c.Create(path, []byte(path), 0, zk.WorldACL(zk.PermAll)))
 		s.must(s.admin.Put(t.Context(), "/zk/\x01\x01"+path, path))
@@ -97,29 +98,29 @@ func TestTheWayFromZetcd(t *testing.T) {
 	} {
 		verb := strings.Fields(command)
 		at := min(len(verb), 2)
-		s.says(want, append(append(verb[:at:at], "--zk", zetcd), verb[at:]...)...)
+		s.wantOutput(want, append(append(verb[:at:at], "--zk", zetcd), verb[at:]...)...)
 	}
-	s.says("zetcd", "check-backend", "--etcd-endpoints", s.etcd.Endpoint())
+	s.wantOutput("zetcd", "check-backend", "--etcd-endpoints", s.etcd.Endpoint())
 
-	// A quorum that was there before goes on, also on a server with a new data directory.
+	// An existing quorum keeps working, even on a server with a new data directory.
 	s.stopServers()
-	s.forget(s.servers[0])
+	s.wipeDataDirs(s.servers[0])
 	s.restartServers()
 
-	// A new one does not start, even if a job has been there first.
+	// A new quorum does not start, even if a command has used its prefix first.
 	s.stopServers()
-	s.forget(s.servers...)
+	s.wipeDataDirs(s.servers...)
 	h := s.servers[0]
 	h.Replace(h.Binary(), "--prefix", "/new/")
-	s.refuses(h, "zetcd's znodes")
-	s.says("zookeeper", "zk", "--etcd-endpoints", s.etcd.Endpoint(), "--prefix", "/new/", "ls", "/")
-	for _, command := range s.printed(strings.ReplaceAll(s.refuses(h, "zetcd's znodes"), "ZETCD:2181", zetcd)) {
+	s.wantRefusal(h, "zetcd's znodes")
+	s.wantOutput("zookeeper", "zk", "--etcd-endpoints", s.etcd.Endpoint(), "--prefix", "/new/", "ls", "/")
+	for _, command := range s.commandsIn(strings.ReplaceAll(s.wantRefusal(h, "zetcd's znodes"), "ZETCD:2181", zetcd)) {
 		s.must(s.run(command...))
 	}
 	peer.Need(t, h.Restart())
-	s.says("/hbase/replication", "zk", "--zk", h.Addr(), "get", "--raw", "/hbase/replication")
+	s.wantOutput("/hbase/replication", "zk", "--zk", h.Addr(), "get", "--raw", "/hbase/replication")
 
-	// Unless it is told to.
+	// With --require-data=false, it starts anyway.
 	other := s.servers[1]
 	other.Replace(other.Binary(), "--prefix", "/beside/", "--require-data=false")
 	peer.Need(t, other.Restart())

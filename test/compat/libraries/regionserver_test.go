@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestRegionServerExample gives the example's own test the ZooKeeper that it cannot start.
+// TestRegionServerExample starts a real ZooKeeper for the example's own test, which cannot start one itself.
 func TestRegionServerExample(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{})
@@ -17,10 +17,10 @@ func TestRegionServerExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	peer.Own(t, zookeeper)
-	said, err := exec.CommandContext(t.Context(), "go", "-C", "../../../examples/regionserver", "test",
+	out, err := exec.CommandContext(t.Context(), "go", "-C", "../../../examples/regionserver", "test",
 		"-vet=off", "-v",
 		"-run", "^TestZooKeeper$", "-zookeeper", zookeeper.Addr()).CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "--- PASS: TestZooKeeper") {
-		t.Errorf("got %v, want that TestZooKeeper passes:\n%s", err, said)
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestZooKeeper") {
+		t.Errorf("got %v, want that TestZooKeeper passes:\n%s", err, out)
 	}
 }

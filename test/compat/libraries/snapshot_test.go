@@ -23,8 +23,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestSnapshotOfZooKeeper takes a real ZooKeeper's tree into hquorum, and compares what clients see
-// on either side.
+// TestSnapshotOfZooKeeper copies a real ZooKeeper's tree into hquorum, and compares what clients see on each side.
 func TestSnapshotOfZooKeeper(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	zookeeper, err := peer.StartQuorum(t.Context(), peer.KindZooKeeper, peer.QuorumOptions{})
@@ -137,7 +136,7 @@ func TestSnapshotOfABusyZooKeeper(t *testing.T) {
 			}
 		}
 	}()
-	save := func(more ...string) (file *bytes.Buffer, said string, err error) {
+	save := func(more ...string) (file *bytes.Buffer, out string, err error) {
 		args := append([]string{"snapshot", "save", "--zk", zookeeper.Addr(), "-"}, more...)
 		cmd, stderr := exec.Command(peer.Current(t), args...), &strings.Builder{}
 		file = &bytes.Buffer{}
@@ -147,9 +146,9 @@ func TestSnapshotOfABusyZooKeeper(t *testing.T) {
 	}
 	changed := regexp.MustCompile(`/(a|z/deep)\b.*--incomplete`)
 	poll.Until(t, time.Minute, "a save that meets a move", func() bool {
-		file, said, err := save()
+		file, out, err := save()
 		if err != nil {
-			return changed.MatchString(said)
+			return changed.MatchString(out)
 		}
 		tree, err := snapshot.Open(file)
 		peer.Need(t, err)
@@ -159,9 +158,9 @@ func TestSnapshotOfABusyZooKeeper(t *testing.T) {
 		return false
 	})
 	poll.Until(t, time.Minute, "a warning from --incomplete", func() bool {
-		_, said, err := save("--incomplete")
+		_, out, err := save("--incomplete")
 		peer.Need(t, err)
-		return strings.Contains(said, "may be missing")
+		return strings.Contains(out, "may be missing")
 	})
 }
 

@@ -25,14 +25,14 @@ import (
 
 const clusterPath = "/v1/clusters/{cluster}"
 
-// served is every path and, for those of a cluster, what is behind it.
+// The routes that the API serves. Those in servedClusterPaths are relative to clusterPath.
 var (
-	served = []string{
+	servedPaths = []string{
 		"/v1/state", "/v1/status", "/v1/about", "/v1/rules", "/v1/clusters", "/v1/events", "/v1/sessions",
 		"/v1/watches", "/v1/watchers", "/v1/traffic", "/v1/others",
 		"/v1/members", "/v1/znode", "/v1/tree", "/v1/history", "/v1/diff", "/v1/openapi.json", "/v1/openapi.yaml",
 	}
-	servedOfClusters = []string{
+	servedClusterPaths = []string{
 		"", "/master", "/backup-masters", "/regionservers", "/dead", "/meta", "/tables", "/namespaces", "/replication",
 		"/replication/orphans", "/procedures", "/switches", "/splitwal", "/recovering", "/draining", "/maintenance",
 		"/security",
@@ -41,8 +41,8 @@ var (
 	}
 )
 
-// document reads the description as another reader of OpenAPI does.
-func document(t *testing.T, h http.Handler, path string) *openapi3.T {
+// loadDocument loads and validates the OpenAPI description with an independent parser.
+func loadDocument(t *testing.T, h http.Handler, path string) *openapi3.T {
 	t.Helper()
 	w := apitest.Ask(h, path)
 	doc, err := openapi3.NewLoader().LoadFromData(w.Body.Bytes())
@@ -55,20 +55,20 @@ func document(t *testing.T, h http.Handler, path string) *openapi3.T {
 	return doc
 }
 
-func TestDescription(t *testing.T) {
+func TestDescriptionListsEveryRoute(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	h := api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{Version: "1.2.3"})
-	doc := document(t, h, "/v1/openapi.json")
+	doc := loadDocument(t, h, "/v1/openapi.json")
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "1.2.3" {
 		t.Errorf("OpenAPI %s of version %s", doc.OpenAPI, doc.Info.Version)
 	}
-	want := slices.Clone(served)
-	for _, name := range servedOfClusters {
+	want := slices.Clone(servedPaths)
+	for _, name := range servedClusterPaths {
 		want = append(want, clusterPath+name)
 	}
 	slices.Sort(want)
 	for _, path := range []string{"/v1/openapi.json", "/v1/openapi.yaml"} {
-		if got := slices.Sorted(maps.Keys(document(t, h, path).Paths.Map())); !slices.Equal(got, want) {
+		if got := slices.Sorted(maps.Keys(loadDocument(t, h, path).Paths.Map())); !slices.Equal(got, want) {
 			t.Errorf("%s describes\n%s\nwant\n%s", path, got, want)
 		}
 	}
@@ -81,8 +81,8 @@ func TestDescription(t *testing.T) {
 	}
 }
 
-// TestAnswersFitTheirSchemas asks for everything, of a cluster that has some of
-// everything, of one that has nothing, and of a quorum that is away.
+// TestAnswersFitTheirSchemas requests every route: for a cluster with every kind of znode, for an empty cluster, and
+// while the quorum is unreachable.
 func TestAnswersFitTheirSchemas(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	for _, c := range []struct {
@@ -99,20 +99,21 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			placeholders := strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a")
 			q := c.quorum()
 			l := apitest.Watched(t, q, "/hbase", "/a/b")
 			h := api.Handler((*front.Lookout)(l), api.Options{})
 			q.Delete("/hbase/rs/" + apitest.RS2.String())
 			q.Put("/hbase/table/a", []byte{}, 0)
 			apitest.Reach(t, l, func() bool { return len(l.Model().Events(0, 9).Events) > 1 })
-			doc := document(t, h, "/v1/openapi.json")
+			doc := loadDocument(t, h, "/v1/openapi.json")
 			for path := range doc.Paths.Map() {
-				fits(t, doc, h, path, strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a").Replace(path))
+				checkResponse(t, doc, h, path, placeholders.Replace(path))
 			}
 			q.Go(apitest.ErrGone)
 			apitest.Reach(t, l, func() bool { return l.State().Problem != "" })
 			for path := range doc.Paths.Map() {
-				fits(t, doc, h, path, strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a").Replace(path))
+				checkResponse(t, doc, h, path, placeholders.Replace(path))
 			}
 		})
 	}
@@ -124,17 +125,17 @@ func TestLookupsFitTheirSchemas(t *testing.T) {
 	hbase.Stock(apitest.RS1, apitest.Dead)
 	l := apitest.Looking(t, hbase.Meta, hbase.Master)
 	h := api.Handler((*front.Lookout)(l), api.Options{})
-	doc := document(t, h, "/v1/openapi.json")
+	doc := loadDocument(t, h, "/v1/openapi.json")
 	for path, target := range map[string]string{
 		"/locate": "locate?table=orders&row=h", "/tables/{table}/regions": "tables/orders/regions",
 		"/schema": "schema", "/schema/{table}": "schema/orders",
 	} {
-		fits(t, doc, h, clusterPath+path, "/v1/clusters/hbase/"+target)
+		checkResponse(t, doc, h, clusterPath+path, "/v1/clusters/hbase/"+target)
 	}
 }
 
-// fits checks one answer against what is said about it.
-func fits(t *testing.T, doc *openapi3.T, h http.Handler, path, target string) {
+// checkResponse checks one response against its schema in the description.
+func checkResponse(t *testing.T, doc *openapi3.T, h http.Handler, path, target string) {
 	t.Helper()
 	if path == "/v1/znode" {
 		target += "?path=/hbase/master"
@@ -144,16 +145,16 @@ func fits(t *testing.T, doc *openapi3.T, h http.Handler, path, target string) {
 	}
 	w := apitest.Ask(h, target)
 	op := doc.Paths.Value(path).Get
-	answer := op.Responses.Status(w.Code)
-	if answer == nil {
-		answer = op.Responses.Default()
+	response := op.Responses.Status(w.Code)
+	if response == nil {
+		response = op.Responses.Default()
 	}
-	if answer == nil {
+	if response == nil {
 		t.Errorf("%s: %d is not described", target, w.Code)
 		return
 	}
 	kind, _, _ := strings.Cut(w.Header().Get("Content-Type"), ";")
-	media := answer.Value.Content[kind]
+	media := response.Value.Content[kind]
 	if media == nil {
 		t.Errorf("%s: %d %s is not described", target, w.Code, kind)
 		return
@@ -171,10 +172,11 @@ func fits(t *testing.T, doc *openapi3.T, h http.Handler, path, target string) {
 	}
 }
 
-// words are the properties that are one of a few texts, which tags of the structs repeat.
-var words = []struct {
+// enums lists the properties with a fixed set of values. Struct tags repeat those values, so they could get out of
+// step.
+var enums = []struct {
 	schema, property string
-	one              []any
+	values           []any
 }{
 	{"LookoutState", "phase", []any{monitor.Starting, monitor.Watching, monitor.Gone}},
 	{"Keeping", "availability", []any{hbasemodel.Kept, hbasemodel.Absent, hbasemodel.NotKept}},
@@ -206,10 +208,10 @@ var (
 	severities = []any{doctor.Critical, doctor.Warning, doctor.Info}
 )
 
-// A schema that says nothing fits everything: what is in an answer is named in it.
-func TestSchemasSayWhatThereIs(t *testing.T) {
+// An empty schema would accept any response, so the schemas must name the fields that responses have.
+func TestSchemasNameTheirFields(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	doc := document(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}),
+	doc := loadDocument(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}),
 		"/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value
@@ -219,10 +221,10 @@ func TestSchemasSayWhatThereIs(t *testing.T) {
 			t.Errorf("%s of a region server is not described as a %s", name, kind)
 		}
 	}
-	for _, w := range words {
+	for _, w := range enums {
 		if p := doc.Components.Schemas[w.schema].Value.Properties[w.property]; p == nil ||
-			fmt.Sprint(p.Value.Enum) != fmt.Sprint(w.one) {
-			t.Errorf("%s of %s is not one of %v", w.property, w.schema, w.one)
+			fmt.Sprint(p.Value.Enum) != fmt.Sprint(w.values) {
+			t.Errorf("%s of %s is not one of %v", w.property, w.schema, w.values)
 		}
 	}
 	list := map[string]any{"state": map[string]any{}, "rows": []any{map[string]any{"draining": "perhaps"}}}

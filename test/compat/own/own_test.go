@@ -33,9 +33,9 @@ var (
 	}
 )
 
-// inside lists the tests that cannot pass, because they manipulate or inspect the ZooKeeper server
+// expectedFailures lists the tests that cannot pass, because they manipulate or inspect the ZooKeeper server
 // in their own process.
-var inside = map[string][]string{
+var expectedFailures = map[string][]string{
 	"ChrootClientTest":  {"testPathValidation"},
 	"ClientTest":        {"testPathValidation"},
 	"SaslSuperUserTest": {"testOtherSuperIsSuper"},
@@ -78,7 +78,7 @@ func TestZooKeepersOwn(t *testing.T) {
 				fmt.Sprint("-Dtest.junit.threads=", 3*len(classes)), fmt.Sprint("-Dzookeeper.junit.threadid=", i+1),
 				"-cp", classpath, "org.junit.platform.console.ConsoleLauncher", "--details=none", "--reports-dir="+dir,
 				"--select-class=org.apache.zookeeper."+class)
-			judge(t, filepath.Join(dir, "TEST-junit-jupiter.xml"))
+			checkReport(t, filepath.Join(dir, "TEST-junit-jupiter.xml"))
 		})
 	}
 }
@@ -110,8 +110,8 @@ func run(t *testing.T, dir, name string, args ...string) {
 	}
 }
 
-// judge checks JUnit's report: exactly the tests listed in inside must fail.
-func judge(t *testing.T, file string) {
+// checkReport checks JUnit's report: exactly the tests in expectedFailures must fail.
+func checkReport(t *testing.T, file string) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -134,7 +134,7 @@ func judge(t *testing.T, file string) {
 	for _, c := range report.Cases {
 		method, _, _ := strings.Cut(c.Name, "(")
 		failed := c.Failure != nil || c.Error != nil
-		exempt := slices.Contains(inside[c.Class[strings.LastIndexByte(c.Class, '.')+1:]], method)
+		exempt := slices.Contains(expectedFailures[c.Class[strings.LastIndexByte(c.Class, '.')+1:]], method)
 		switch {
 		case failed && !exempt:
 			t.Errorf("%s: %.600s", method, c.Text)

@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// guarded returns the properties of an HBase with Kerberos and ACLs, whose web ports need HTTPS and SPNEGO, and admit
-// only the user ops. ca is the file with the authority of their certificate.
-func guarded(t *testing.T, keys string) (properties map[string]string, ca string) {
+// restrictedProperties returns the properties of an HBase with Kerberos and ACLs, whose web ports need HTTPS and
+// SPNEGO, and admit only the user ops. ca is the file with the authority of their certificate.
+func restrictedProperties(t *testing.T, keys string) (properties map[string]string, ca string) {
 	dir, authority := t.TempDir(), certstest.NewAuthority(t, "ca")
 	pem := authority.Issue(t, certstest.Spec{Name: "web"}).Write(t, dir, "web.pem")
 	store := filepath.Join(dir, "web.p12")
@@ -46,7 +46,7 @@ func guarded(t *testing.T, keys string) (properties map[string]string, ca string
 	return properties, authority.Write(t, dir, "ca.pem")
 }
 
-// TestDoctorWithGrants checks what each of the rights in docs/security.md adds.
+// TestDoctorWithGrants checks what each of the HBase permissions in docs/security.md lets the doctor see.
 func TestDoctorWithGrants(t *testing.T) {
 	suite.In(t, suite.Doctor)
 	must := func(err error) {
@@ -56,7 +56,7 @@ func TestDoctorWithGrants(t *testing.T) {
 		}
 	}
 	ctx, k := t.Context(), kdc(t)
-	properties, ca := guarded(t, keytab(t, k, "hbase", "hbase/localhost", "HTTP/localhost"))
+	properties, ca := restrictedProperties(t, keytab(t, k, "hbase", "hbase/localhost", "HTTP/localhost"))
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Djava.security.krb5.conf="+k.Conf())
 	t.Setenv("KRB5_CONFIG", k.Conf())
 	t.Setenv("SSL_CERT_FILE", ca)

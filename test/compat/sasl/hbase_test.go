@@ -162,7 +162,7 @@ func TestSecureHBase(t *testing.T) {
 		t.Errorf("a stranger may write: %v", err)
 	}
 	want := runSecure(t, p.theirs.Addr(), keys, "privacy", func(quorum string) {
-		callsAll(t, p.ours.Binary(), quorum, "--keytab", keytab(t, k, "caller", "caller"), "--krb5-conf", k.Conf())
+		checkAllCalls(t, p.ours.Binary(), quorum, "--keytab", keytab(t, k, "caller", "caller"), "--krb5-conf", k.Conf())
 	})
 	compared := 0
 	for _, path := range slices.Sorted(maps.Keys(want)) {

@@ -40,12 +40,12 @@ func silentKDC(t *testing.T) string {
 	return l.Addr().String()
 }
 
-func confOfTwo(t *testing.T, first, second, primary string) string {
+func confWithTwoKDCs(t *testing.T, first, second, primary string) string {
 	return write(t, t.TempDir(), "krb5.conf", fmt.Sprintf("[libdefaults]\ndefault_realm = %s\n"+
 		"[realms]\n%[1]s = {\nkdc = %s\nkdc = %s\nmaster_kdc = %s\n}\n", realm, first, second, primary))
 }
 
-func TestTwoKDCs(t *testing.T) {
+func TestLoginSurvivesOneBadKDCOfTwo(t *testing.T) {
 	suite.In(t, suite.Compat)
 	current, good, keys := kdcWithAnn(t)
 	_, lagging, _ := kdcWithAnn(t) // it has another key for ann
@@ -64,11 +64,11 @@ func TestTwoKDCs(t *testing.T) {
 		return err
 	}
 	for name, conf := range map[string]string{
-		"the first is silent":  confOfTwo(t, silent, good, ""),
-		"the second is silent": confOfTwo(t, good, silent, ""),
-		"the first is down":    confOfTwo(t, peer.FreeAddress(t), good, ""),
-		"the first lags":       confOfTwo(t, lagging, good, good),
-		"the second lags":      confOfTwo(t, good, lagging, ""),
+		"the first is silent":  confWithTwoKDCs(t, silent, good, ""),
+		"the second is silent": confWithTwoKDCs(t, good, silent, ""),
+		"the first is down":    confWithTwoKDCs(t, peer.FreeAddress(t), good, ""),
+		"the first lags":       confWithTwoKDCs(t, lagging, good, good),
+		"the second lags":      confWithTwoKDCs(t, good, lagging, ""),
 	} {
 		for range 5 {
 			if err := logIn(conf, keys); err != nil {
@@ -77,7 +77,7 @@ func TestTwoKDCs(t *testing.T) {
 		}
 	}
 
-	err = logIn(confOfTwo(t, silent, lagging, ""), write(t, t.TempDir(), "copy", string(content)))
+	err = logIn(confWithTwoKDCs(t, silent, lagging, ""), write(t, t.TempDir(), "copy", string(content)))
 	if !errors.Is(err, krb.ErrKDC) || !strings.Contains(err.Error(), silent) ||
 		!strings.Contains(err.Error(), lagging) {
 		t.Errorf("with a silent primary: got %v, want an unconfirmed refusal that names both KDCs", err)
@@ -85,7 +85,7 @@ func TestTwoKDCs(t *testing.T) {
 
 	keytab(t, current, "newer", "ann")
 	for range 5 {
-		if err := logIn(confOfTwo(t, lagging, good, good), keys); !errors.Is(err, krb5.ErrWrongKey) {
+		if err := logIn(confWithTwoKDCs(t, lagging, good, good), keys); !errors.Is(err, krb5.ErrWrongKey) {
 			t.Errorf("with an old key: got %v, want %v", err, krb5.ErrWrongKey)
 		}
 	}
@@ -101,7 +101,7 @@ func TestCommandsBlameTheKDC(t *testing.T) {
 	server := peer.Serve(t, 1, peer.HquorumOptions{})[0]
 	blame := regexp.MustCompile("has not accepted|nothing listens|did not answer within")
 	for _, address := range []string{silentKDC(t), peer.FreeAddress(t)} {
-		t.Setenv("KRB5_CONFIG", confOfTwo(t, address, address, ""))
+		t.Setenv("KRB5_CONFIG", confWithTwoKDCs(t, address, address, ""))
 		for _, line := range []string{"zk whoami", "status"} {
 			args := append(strings.Fields(line), "--timeout", "3s", "--zk", server.Addr(), "--zk-sasl-keytab", keys)
 			out, err := exec.CommandContext(t.Context(), server.Binary(), args...).CombinedOutput()

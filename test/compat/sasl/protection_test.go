@@ -20,8 +20,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// callsAll runs commands that call the master and the region server of an HBase with the table "t".
-func callsAll(t *testing.T, binary, quorum string, login ...string) {
+// checkAllCalls runs commands that call the master and the region server of an HBase with the table "t".
+func checkAllCalls(t *testing.T, binary, quorum string, login ...string) {
 	t.Helper()
 	login = append(login, "--zk", quorum)
 	peer.Prints(t, 0, binary, append([]string{"locate", "t", "row"}, login...), "t,,", "status up")
@@ -44,7 +44,7 @@ func TestProtectedHBase(t *testing.T) {
 			t.Setenv("JAVA_TOOL_OPTIONS", "-Djava.security.krb5.conf="+k.Conf())
 			properties := secure(keys)
 			properties["hbase.rpc.protection"] = protection
-			protected(t, properties, []string{"HQUORUM_KEYTAB=" + ops, "KRB5_CONFIG=" + k.Conf()},
+			checkProtectedHBase(t, properties, []string{"HQUORUM_KEYTAB=" + ops, "KRB5_CONFIG=" + k.Conf()},
 				[]string{"--keytab", ops, "--krb5-conf", k.Conf()}, "Authentication is required")
 		})
 	}
@@ -54,7 +54,7 @@ func TestProtectedHBase(t *testing.T) {
 			return authority.Issue(t, certstest.Spec{Name: name}).Write(t, dir, name+".pem")
 		}
 		ca, own := authority.Write(t, dir, "ca.pem"), issue("ops")
-		protected(t, map[string]string{
+		checkProtectedHBase(t, map[string]string{
 			"hbase.server.netty.tls.enabled": "true", "hbase.server.netty.tls.supportplaintext": "false",
 			"hbase.client.netty.tls.enabled": "true", "hbase.rpc.tls.truststore.location": ca,
 			"hbase.rpc.tls.keystore.location": issue("hbase"),
@@ -63,9 +63,9 @@ func TestProtectedHBase(t *testing.T) {
 	})
 }
 
-// protected starts an HBase with properties and calls it. env and flags supply the credentials, and
+// checkProtectedHBase starts an HBase with properties and calls it. env and flags supply the credentials, and
 // refusal is part of hquorum's message when they are missing.
-func protected(t *testing.T, properties map[string]string, env, flags []string, refusal string) {
+func checkProtectedHBase(t *testing.T, properties map[string]string, env, flags []string, refusal string) {
 	t.Helper()
 	t.Setenv("KRB5CCNAME", filepath.Join(t.TempDir(), "none"))
 	server, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{
@@ -76,11 +76,11 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	}
 	peer.Own(t, server)
 	h := startSecure(t, server.Addr(), properties)
-	callsAll(t, server.Binary(), server.Addr(), flags...)
+	checkAllCalls(t, server.Binary(), server.Addr(), flags...)
 	switches := []string{"switches", "--admin", server.AdminAddr()}
 	peer.Prints(t, time.Minute, server.Binary(), switches, "hidden from visitors")
 	peer.Prints(t, 0, server.Binary(), []string{"schema", "t", "--admin", server.AdminAddr()}, "without a login")
-	switches[2] = throughSocket(t, server)
+	switches[2] = socketProxy(t, server)
 	peer.Prints(t, 0, server.Binary(), switches, "reported by the master")
 
 	complaint := regexp.MustCompile(`.* (WARN|ERROR) .*`)
@@ -99,21 +99,21 @@ func protected(t *testing.T, properties map[string]string, env, flags []string, 
 	defer stop()
 	out, _ := exec.CommandContext(watching, server.Binary(), "dashboard", "--zk", server.Addr(), "--listen", address).
 		CombinedOutput() // it is killed
-	said := strings.Count(string(out), "skipping the checks")
+	skips := strings.Count(string(out), "skipping the checks")
 	complaints := slices.DeleteFunc(logged(), func(line string) bool {
 		// HBase restarts its metrics, with a warning, some seconds after it has opened a region.
 		return slices.Contains(before, line) || strings.Contains(line, "impl.MetricsConfig")
 	})
-	if said != 1 || len(complaints) > 1 {
+	if skips != 1 || len(complaints) > 1 {
 		t.Errorf("without credentials got %d lines in hquorum's log and %q in HBase's, want 1 and at most 1:\n%s",
-			said, complaints, out)
+			skips, complaints, out)
 	}
 	// This comes last, because HBase may log its complaint after the command has ended.
 	peer.Prints(t, 0, server.Binary(), []string{"doctor", "--zk", server.Addr()}, "Skipped A1", refusal)
 }
 
-// throughSocket returns the URL of a proxy for a server's local socket.
-func throughSocket(t *testing.T, server *peer.Hquorum) string {
+// socketProxy returns the URL of a proxy for a server's local socket.
+func socketProxy(t *testing.T, server *peer.Hquorum) string {
 	t.Helper()
 	all := local.All()
 	i := slices.IndexFunc(all, func(s local.Server) bool { return s.Address() == server.Addr() })

@@ -67,9 +67,9 @@ func madeUpCluster(t *testing.T, quorum string) *atomic.Int32 {
 	return logins
 }
 
-// TestMadeUpCluster: a cluster that a client has made up gets no Kerberos login from a command, from three members or
-// from a dashboard, unless the operator has named it.
-func TestMadeUpCluster(t *testing.T) {
+// A cluster that a client has made up gets no Kerberos login from a command, from three members or from a dashboard,
+// unless the operator has named it.
+func TestMadeUpClusterGetsNoKerberosLogin(t *testing.T) {
 	suite.In(t, suite.Compat)
 	t.Parallel()
 	k := kdc(t)

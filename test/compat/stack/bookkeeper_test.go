@@ -14,10 +14,11 @@ import (
 //go:embed Ledgers.java
 var ledgers []byte
 
-// TestBookKeeper checks that clients find bookies and ledgers in the quorum, and recover the ledgers of dead clients.
-func TestBookKeeper(t *testing.T) {
+// TestBookKeeperRecoversLedgers checks that clients find bookies and ledgers in the quorum, and recover the ledgers of
+// dead clients.
+func TestBookKeeperRecoversLedgers(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "bookkeeper")
+	s := newScenario(t, "bookkeeper")
 	s.compile("Ledgers.java", ledgers)
 	uri := "zk+hierarchical://" + s.quorum.Addr() + "/ledgers"
 	var bookies []*peer.Process
@@ -53,7 +54,7 @@ minUsableSizeForIndexFileCreation=1000000
 		}
 	}
 	s.await("three bookies live", alive(3))
-	s.register(znodes...)
+	s.trackSessions(znodes...)
 	last := "-1"
 	write := func(what string) {
 		t.Helper()
@@ -72,6 +73,6 @@ minUsableSizeForIndexFileCreation=1000000
 	write("after a restart of the quorum")
 	s.crash(bookies[2], znodes[2])
 	s.await("two bookies live", alive(2))
-	s.shown("BookKeeper", "", 2)
+	s.awaitListed("BookKeeper", "", 2)
 	write("after a bookie's death")
 }

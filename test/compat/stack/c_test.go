@@ -13,11 +13,11 @@ import (
 //go:embed testdata/member.c
 var member []byte
 
-// TestC checks that programs built on ZooKeeper's C client elect a leader.
-func TestC(t *testing.T) {
+// TestCClientsElectALeader checks that programs built on ZooKeeper's C client elect a leader.
+func TestCClientsElectALeader(t *testing.T) {
 	suite.In(t, suite.Stack, suite.Sample)
-	s := begin(t, "")
-	program, err := peer.CompileC(t.Context(), "member.c", member, s.say)
+	s := newScenario(t, "")
+	program, err := peer.CompileC(t.Context(), "member.c", member, s.progress)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,11 +16,11 @@ import (
 //go:embed Job.java
 var endlessJob []byte
 
-// TestFlink checks that a job survives its JobManager, because the quorum records the leader and
-// the location of the checkpoints.
-func TestFlink(t *testing.T) {
+// TestFlinkJobSurvivesItsJobManager checks that a job survives its JobManager, because the quorum records the leader
+// and the location of the checkpoints.
+func TestFlinkJobSurvivesItsJobManager(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "flink")
+	s := newScenario(t, "flink")
 	s.compile("Job.java", endlessJob)
 	archive := filepath.Join(s.Dir, "job.jar")
 	if out, err := exec.CommandContext(t.Context(), "jar", "cf", archive, "-C", s.Before, ".").CombinedOutput(); err != nil {
@@ -28,7 +28,8 @@ func TestFlink(t *testing.T) {
 	}
 	conf := func(name, rpc, rest string) (folder string) {
 		t.Helper()
-		return filepath.Dir(s.file(name+"/flink-conf.yaml", strings.NewReplacer("RPC", rpc, "REST", rest, "QUORUM", s.quorum.Addr(), "DIR", s.Dir, "TIMEOUT", timeout, "NAME", name).Replace(`
+		return filepath.Dir(s.file(name+"/flink-conf.yaml", strings.NewReplacer("RPC", rpc, "REST", rest,
+			"QUORUM", s.quorum.Addr(), "DIR", s.Dir, "TIMEOUT", sessionTimeout, "NAME", name).Replace(`
 jobmanager.rpc.address: 127.0.0.1
 jobmanager.rpc.port: RPC
 rest.address: 127.0.0.1
@@ -71,9 +72,9 @@ io.tmp.dirs: DIR/NAME
 	}
 	s.start("taskmanager", "org.apache.flink.runtime.taskexecutor.TaskManagerRunner", "--configDir", conf("taskmanager", s.port(), s.port()))
 	leader := func() string {
-		told := s.data("/flink/mine/leader/resource_manager/connection_info")
+		address := s.data("/flink/mine/leader/resource_manager/connection_info")
 		for rpc := range managers {
-			if strings.Contains(told, ":"+rpc+"/") {
+			if strings.Contains(address, ":"+rpc+"/") {
 				return rpc
 			}
 		}
@@ -87,7 +88,8 @@ io.tmp.dirs: DIR/NAME
 	})
 	first := leader()
 	s.await("a TaskManager has come", func() string {
-		if text := ask(t.Context(), "GET", pages[first]+"/overview", ""); !strings.Contains(text, `"taskmanagers":1`) {
+		text := fetch(t.Context(), "GET", pages[first]+"/overview", "")
+		if !strings.Contains(text, `"taskmanagers":1`) {
 			return text
 		}
 		return ""
@@ -105,7 +107,7 @@ io.tmp.dirs: DIR/NAME
 			var c struct {
 				Counts struct{ Completed, Restored int }
 			}
-			text := ask(t.Context(), "GET", pages[leader()]+"/jobs/"+strings.TrimSpace(id)+"/checkpoints", "")
+			text := fetch(t.Context(), "GET", pages[leader()]+"/jobs/"+strings.TrimSpace(id)+"/checkpoints", "")
 			if json.Unmarshal([]byte(text), &c) != nil || !enough(c.Counts.Completed, c.Counts.Restored) {
 				return text
 			}
@@ -128,6 +130,6 @@ io.tmp.dirs: DIR/NAME
 		}
 		return ""
 	})
-	s.shown("Flink", "127.0.0.1:"+leader(), 0)
+	s.awaitListed("Flink", "127.0.0.1:"+leader(), 0)
 	checkpoints("the job goes on from a checkpoint", func(completed, restored int) bool { return completed > 0 && restored > 0 })
 }

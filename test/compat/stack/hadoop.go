@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// hadoop writes a Hadoop configuration directory. files maps each file's name to its settings.
-func (s *stage) hadoop(folder string, files map[string]map[string]string) {
+// writeHadoopConf writes a Hadoop configuration directory. files maps each file's name to its settings.
+func (s *scenario) writeHadoopConf(folder string, files map[string]map[string]string) {
 	s.Helper()
 	for file, settings := range files {
 		var text strings.Builder

@@ -21,10 +21,10 @@ type nameNode struct {
 	process, failover    *peer.Process
 }
 
-// TestHDFS checks that failover controllers use the quorum to decide which of two NameNodes is active.
-func TestHDFS(t *testing.T) {
+// TestHDFSNameNodesFailOver checks that failover controllers use the quorum to decide which of two NameNodes is active.
+func TestHDFSNameNodesFailOver(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "hadoop")
+	s := newScenario(t, "hadoop")
 	nodes := []*nameNode{{name: "nn1"}, {name: "nn2"}}
 	for _, n := range nodes {
 		n.rpc, n.web, n.controller = peer.FreeAddress(t), peer.FreeAddress(t), peer.FreeAddress(t)
@@ -56,36 +56,37 @@ func TestHDFS(t *testing.T) {
 		})
 		n.failover = run(n, "zkfc", failover)
 	}
-	active, standby := s.elected(nodes)
+	active, standby := s.awaitElection(nodes)
 	const lock = "/hadoop-ha/mine/ActiveStandbyElectorLock"
-	s.register(lock)
+	s.trackSessions(lock)
 	folder := "/webhdfs/v1/mine?user.name=root&op="
-	if got := ask(t.Context(), "PUT", "http://"+active.web+folder+"MKDIRS", ""); !strings.Contains(got, "true") {
+	if got := fetch(t.Context(), "PUT", "http://"+active.web+folder+"MKDIRS", ""); !strings.Contains(got, "true") {
 		t.Errorf("mkdir: %s", got)
 	}
 
 	s.restart()
-	if again, _ := s.elected(nodes); again != active {
+	if again, _ := s.awaitElection(nodes); again != active {
 		t.Errorf("after a restart of the quorum %s is active, not %s", again.name, active.name)
 	}
 
 	s.crash(active.failover, lock)
-	s.takesOver(standby)
+	s.awaitActive(standby)
 	run(active, "zkfc-again", failover)
 	active, standby = standby, active
 
 	if err := active.process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	s.takesOver(standby)
-	s.shown("HDFS", standby.name+" at ", 0)
-	if got := ask(t.Context(), "GET", "http://"+standby.web+folder+"GETFILESTATUS", ""); !strings.Contains(got, "DIRECTORY") {
+	s.awaitActive(standby)
+	s.awaitListed("HDFS", standby.name+" at ", 0)
+	got := fetch(t.Context(), "GET", "http://"+standby.web+folder+"GETFILESTATUS", "")
+	if !strings.Contains(got, "DIRECTORY") {
 		t.Errorf("the folder is gone: %s", got)
 	}
 }
 
-// elected waits until one of the two NameNodes is active and the other is on standby.
-func (s *stage) elected(nodes []*nameNode) (active, standby *nameNode) {
+// awaitElection waits until one of the two NameNodes is active and the other is on standby.
+func (s *scenario) awaitElection(nodes []*nameNode) (active, standby *nameNode) {
 	s.Helper()
 	s.await("one NameNode is active", func() string {
 		active, standby = nodes[0], nodes[1]
@@ -100,8 +101,8 @@ func (s *stage) elected(nodes []*nameNode) (active, standby *nameNode) {
 	return active, standby
 }
 
-// takesOver waits until a NameNode is active.
-func (s *stage) takesOver(n *nameNode) {
+// awaitActive waits until a NameNode is active.
+func (s *scenario) awaitActive(n *nameNode) {
 	s.Helper()
 	s.await(n.name+" takes over", func() string {
 		if state := s.state(n); state != "active" {
@@ -112,9 +113,9 @@ func (s *stage) takesOver(n *nameNode) {
 }
 
 // state returns the HA state that a NameNode reports.
-func (s *stage) state(n *nameNode) string {
+func (s *scenario) state(n *nameNode) string {
 	var beans struct{ Beans []struct{ State string } }
-	text := ask(s.Context(), "GET", "http://"+n.web+"/jmx?qry=Hadoop:service=NameNode,name=NameNodeStatus", "")
+	text := fetch(s.Context(), "GET", "http://"+n.web+"/jmx?qry=Hadoop:service=NameNode,name=NameNodeStatus", "")
 	if json.Unmarshal([]byte(text), &beans) != nil || len(beans.Beans) == 0 {
 		return text
 	}
@@ -122,7 +123,7 @@ func (s *stage) state(n *nameNode) string {
 }
 
 // configure writes the configuration of a NameNode and its controller.
-func (s *stage) configure(n *nameNode, all []*nameNode) {
+func (s *scenario) configure(n *nameNode, all []*nameNode) {
 	s.Helper()
 	core := map[string]string{
 		"fs.defaultFS": "hdfs://mine", "ha.zookeeper.quorum": s.quorum.Addr(), "ha.zookeeper.session-timeout.ms": longTimeout, "hadoop.tmp.dir": s.Dir + "/tmp",
@@ -138,7 +139,7 @@ func (s *stage) configure(n *nameNode, all []*nameNode) {
 		hdfs["dfs.namenode.rpc-address.mine."+o.name], hdfs["dfs.namenode.http-address.mine."+o.name] = o.rpc, o.web
 		_, hdfs["dfs.ha.zkfc.port.mine."+o.name], _ = net.SplitHostPort(o.controller)
 	}
-	s.hadoop(n.name, map[string]map[string]string{"core-site.xml": core, "hdfs-site.xml": hdfs})
+	s.writeHadoopConf(n.name, map[string]map[string]string{"core-site.xml": core, "hdfs-site.xml": hdfs})
 	s.file(n.name+"/webapps/hdfs/WEB-INF/web.xml", "<web-app/>\n") // the jar lacks this file
 	n.conf = filepath.Join(s.Dir, n.name)
 }

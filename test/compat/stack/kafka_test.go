@@ -11,10 +11,11 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestKafka checks that two brokers keep their topics in the quorum and elect their controller there.
-func TestKafka(t *testing.T) {
+// TestKafkaElectsANewController checks that two brokers keep their topics in the quorum and elect their controller
+// there.
+func TestKafkaElectsANewController(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "kafka")
+	s := newScenario(t, "kafka")
 	addresses := []string{peer.FreeAddress(t), peer.FreeAddress(t)}
 	at := strings.Join(addresses, ",")
 	brokers := map[int]*peer.Process{}
@@ -33,7 +34,7 @@ group.initial.rebalance.delay.ms=0
 	start(1)
 	start(2)
 	s.await("two brokers live", s.children("/kafka/brokers/ids", "1", "2"))
-	s.register("/kafka/brokers/ids/1", "/kafka/brokers/ids/2")
+	s.trackSessions("/kafka/brokers/ids/1", "/kafka/brokers/ids/2")
 
 	messages := 0
 	use := func(what string) {
@@ -73,7 +74,7 @@ group.initial.rebalance.delay.ms=0
 		}
 		return ""
 	})
-	s.shown("Kafka", fmt.Sprint(3-first), 1)
+	s.awaitListed("Kafka", fmt.Sprint(3-first), 1)
 	use("after the controller's death")
 	start(first)
 	s.await("it is back", s.children("/kafka/brokers/ids", "1", "2"))

@@ -17,17 +17,17 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestPatroni checks that the quorum decides which of two PostgreSQL servers is the primary.
-func TestPatroni(t *testing.T) {
+// TestPatroniPromotesTheReplica checks that the quorum decides which of two PostgreSQL servers is the primary.
+func TestPatroniPromotesTheReplica(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "")
-	patroni, err := peer.InstallPatroni(t.Context(), s.Dir, s.say)
+	s := newScenario(t, "")
+	patroni, err := peer.InstallPatroni(t.Context(), s.Dir, s.progress)
 	if err != nil {
 		t.Fatal(err)
 	}
 	start := func(name string) *database {
 		t.Helper()
-		n := &database{stage: s, port: s.port(), data: filepath.Join(s.Dir, name), programs: patroni.Programs}
+		n := &database{scenario: s, port: s.port(), data: filepath.Join(s.Dir, name), programs: patroni.Programs}
 		var err error
 		n.process, err = patroni.Start(name, strings.NewReplacer("NAME", name, "QUORUM", s.quorum.Addr(), "REST", s.port(), "PORT", n.port, "DIR", s.Dir, "PROGRAMS", n.programs).Replace(`
 scope: mine
@@ -65,14 +65,14 @@ postgresql:
 	first := start("first")
 	leads("first")
 	second := start("second")
-	s.await("it takes writes", func() string { return first.refuses("CREATE TABLE notes (text TEXT)") })
+	s.await("it takes writes", func() string { return first.failure("CREATE TABLE notes (text TEXT)") })
 	copied := func(text string) {
 		t.Helper()
 		first.sql("INSERT INTO notes VALUES ('" + text + "')")
 		s.await("the other one has what was written "+text, func() string {
-			said, err := second.ask("SELECT text FROM notes")
-			if err != nil || !strings.Contains(said, text) {
-				return fmt.Sprintf("%s, %v", said, err)
+			out, err := second.query("SELECT text FROM notes")
+			if err != nil || !strings.Contains(out, text) {
+				return fmt.Sprintf("%s, %v", out, err)
 			}
 			return ""
 		})
@@ -94,42 +94,42 @@ postgresql:
 		t.Fatal(err)
 	}
 	leads("second")
-	s.await("it takes writes", func() string { return second.refuses("INSERT INTO notes VALUES ('after a death')") })
-	s.shown("Patroni", "second", 1)
-	if said := second.sql("SELECT count(*) FROM notes"); said != "3" {
-		t.Errorf("it has %s notes", said)
+	s.await("it takes writes", func() string { return second.failure("INSERT INTO notes VALUES ('after a death')") })
+	s.awaitListed("Patroni", "second", 1)
+	if out := second.sql("SELECT count(*) FROM notes"); out != "3" {
+		t.Errorf("it has %s notes", out)
 	}
 }
 
 // database is a PostgreSQL server with its Patroni.
 type database struct {
-	*stage
+	*scenario
 	process              *peer.Process
 	port, data, programs string
 }
 
-// ask runs a statement, and returns its result or its error message.
-func (d *database) ask(statement string) (string, error) {
+// query runs a statement, and returns its result or its error message.
+func (d *database) query(statement string) (string, error) {
 	out, err := exec.CommandContext(d.Context(), filepath.Join(d.programs, "psql"), "-h", "127.0.0.1", "-p", d.port, "-U", "postgres", "-Atc", statement).CombinedOutput()
 	return strings.TrimSpace(string(out)), err
 }
 
-// refuses runs a statement, and returns why it failed, or "" if it succeeded.
-func (d *database) refuses(statement string) string {
-	said, err := d.ask(statement)
+// failure runs a statement, and returns why it failed, or "" if it succeeded.
+func (d *database) failure(statement string) string {
+	out, err := d.query(statement)
 	if err != nil {
-		return err.Error() + ": " + said
+		return err.Error() + ": " + out
 	}
 	return ""
 }
 
 func (d *database) sql(statement string) string {
 	d.Helper()
-	said, err := d.ask(statement)
+	out, err := d.query(statement)
 	if err != nil {
-		d.Fatalf("%s: %v: %s", statement, err, said)
+		d.Fatalf("%s failed: %v: %s", statement, err, out)
 	}
-	return said
+	return out
 }
 
 // kill ends both Patroni and PostgreSQL, as if their machine had died.
@@ -137,7 +137,7 @@ func (d *database) kill() error {
 	if err := d.process.Kill(); err != nil {
 		return err
 	}
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitLimit); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		text, err := os.ReadFile(filepath.Join(d.data, "postmaster.pid")) // removed when it exits
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil

@@ -27,18 +27,18 @@ import (
 )
 
 const (
-	// patience is how long to wait for a program. Several start at once on a small machine.
-	patience = 3 * time.Minute
-	// timeout is the programs' session timeout in milliseconds.
-	timeout = "10000"
-	// longTimeout is the session timeout of programs whose crashes hquorum detects. Detection must
-	// take no longer than atOnce, even on a busy machine.
-	longTimeout = "40000"
-	atOnce      = 10 * time.Second
+	// waitLimit is how long to wait for a program. Several start at once on a small machine.
+	waitLimit = 3 * time.Minute
+	// sessionTimeout is the programs' session timeout in milliseconds.
+	sessionTimeout = "10000"
+	// longTimeout is the session timeout of programs whose crashes hquorum detects. Detection must take no longer than
+	// detectionLimit, even on a busy machine.
+	longTimeout    = "40000"
+	detectionLimit = 10 * time.Second
 )
 
-// stage is an hquorum server and the programs that use it.
-type stage struct {
+// scenario is an hquorum server and the programs that use it.
+type scenario struct {
 	*testing.T
 	quorum *peer.Hquorum
 	client *zk.Conn
@@ -48,19 +48,20 @@ type stage struct {
 
 type program = peer.Program
 
-// begin starts an hquorum server for programs that run on the named set of jars.
-func begin(t *testing.T, jars string) *stage {
+// newScenario starts an hquorum server for programs that run on the named set of jars.
+func newScenario(t *testing.T, jars string) *scenario {
 	t.Helper()
 	quorum, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Args: []string{"--4lw-whitelist", "*"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer.Own(t, quorum)
-	return &stage{t, quorum, peer.Client(t, quorum.Addr(), 30*time.Second), program{Jars: jars, Dir: peer.Folder(t), HeapMB: 256}, map[string]int64{}}
+	return &scenario{t, quorum, peer.Client(t, quorum.Addr(), 30*time.Second),
+		program{Jars: jars, Dir: peer.Folder(t), HeapMB: 256}, map[string]int64{}}
 }
 
 // port returns a free port.
-func (s *stage) port() string {
+func (s *scenario) port() string {
 	s.Helper()
 	port, err := peer.FreePort()
 	if err != nil {
@@ -70,11 +71,11 @@ func (s *stage) port() string {
 }
 
 // start starts a program that runs until the test ends.
-func (s *stage) start(name string, args ...string) *peer.Process {
+func (s *scenario) start(name string, args ...string) *peer.Process {
 	s.Helper()
 	p := s.program
 	p.Name = name
-	process, err := p.Start(s.Context(), s.say, args...)
+	process, err := p.Start(s.Context(), s.progress, args...)
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -83,9 +84,9 @@ func (s *stage) start(name string, args ...string) *peer.Process {
 }
 
 // compile compiles a Java program and puts it before the jars on the class path.
-func (s *stage) compile(file string, source []byte) {
+func (s *scenario) compile(file string, source []byte) {
 	s.Helper()
-	jars, err := peer.Classpath(s.Context(), s.Jars, s.say)
+	jars, err := peer.Classpath(s.Context(), s.Jars, s.progress)
 	if err == nil {
 		s.Before, err = peer.CompileJava(s.Context(), file, source, jars)
 	}
@@ -95,10 +96,10 @@ func (s *stage) compile(file string, source []byte) {
 }
 
 // run runs a program to completion and returns its output.
-func (s *stage) run(name string, args ...string) string {
+func (s *scenario) run(name string, args ...string) string {
 	s.Helper()
 	process := s.start(name, args...)
-	if err := process.Wait(patience); err != nil {
+	if err := process.Wait(waitLimit); err != nil {
 		s.Fatalf("%v: %v: %s", args, err, process.LogTail(30))
 	}
 	out, err := os.ReadFile(process.LogFile)
@@ -108,25 +109,25 @@ func (s *stage) run(name string, args ...string) string {
 	return string(out)
 }
 
-func (s *stage) say(line string) { s.Log(line) }
+func (s *scenario) progress(line string) { s.Log(line) }
 
-// await polls is until it returns "". Any other result describes the current state, for the failure message.
-func (s *stage) await(what string, is func() (problem string)) {
+// await polls check until it returns "". Any other result describes the current state, for the failure message.
+func (s *scenario) await(what string, check func() (state string)) {
 	s.Helper()
 	began := time.Now()
-	poll.UntilNil(s.T, patience, what, func() error {
-		problem := is()
-		if problem == "" {
+	poll.UntilNil(s.T, waitLimit, what, func() error {
+		state := check()
+		if state == "" {
 			return nil
 		}
-		return errors.New(problem)
+		return errors.New(state)
 	})
 	s.Logf("%s, after %v", what, time.Since(began).Round(100*time.Millisecond))
 }
 
-// restart kills the quorum and restarts it before any session times out. Then it waits until the
-// registered sessions have reconnected.
-func (s *stage) restart() {
+// restart kills the quorum and restarts it before any session times out. Then it waits until the tracked sessions have
+// reconnected.
+func (s *scenario) restart() {
 	s.Helper()
 	if err := s.quorum.Kill(); err != nil {
 		s.Fatal(err)
@@ -148,32 +149,32 @@ func (s *stage) restart() {
 	})
 }
 
-// register records the sessions that own some ephemeral znodes. Each program must keep its session
+// trackSessions records the sessions that own some ephemeral znodes. Each program must keep its session
 // until it crashes or the test ends.
-func (s *stage) register(paths ...string) {
+func (s *scenario) trackSessions(paths ...string) {
 	s.Helper()
 	for _, path := range paths {
 		s.sessions[path] = s.session(path)
 	}
 	s.Cleanup(func() {
 		for path := range s.sessions {
-			s.lives(path)
+			s.checkSession(path)
 		}
 	})
 }
 
-// lives checks that a program still has its registered session.
-func (s *stage) lives(path string) {
+// checkSession checks that a program still has the session that trackSessions recorded.
+func (s *scenario) checkSession(path string) {
 	s.Helper()
-	if was, is := s.sessions[path], s.session(path); was == 0 || is != was {
-		s.Errorf("%s was session %#x's, whose program lives, and is %#x's", path, was, is)
+	if was, check := s.sessions[path], s.session(path); was == 0 || check != was {
+		s.Errorf("%s was session %#x's, whose program lives, and is %#x's", path, was, check)
 	}
 }
 
 // crash kills the program that owns a znode. The quorum must detect that long before the session times out.
-func (s *stage) crash(p *peer.Process, path string) {
+func (s *scenario) crash(p *peer.Process, path string) {
 	s.Helper()
-	s.lives(path)
+	s.checkSession(path)
 	if err := p.Kill(); err != nil {
 		s.Fatal(err)
 	}
@@ -184,14 +185,14 @@ func (s *stage) crash(p *peer.Process, path string) {
 		}
 		return ""
 	})
-	if took := time.Since(killed); took > atOnce {
+	if took := time.Since(killed); took > detectionLimit {
 		s.Errorf("the crash of %s was noticed after %v", path, took)
 	}
 	delete(s.sessions, path)
 }
 
 // session returns the owner of an ephemeral znode, or 0 if the znode does not exist.
-func (s *stage) session(path string) int64 {
+func (s *scenario) session(path string) int64 {
 	s.Helper()
 	there, stat, err := s.client.Exists(path)
 	if err != nil {
@@ -204,7 +205,7 @@ func (s *stage) session(path string) int64 {
 }
 
 // data returns a znode's data, or "" if the znode does not exist.
-func (s *stage) data(path string) string {
+func (s *scenario) data(path string) string {
 	data, _, err := s.client.Get(path)
 	if err != nil {
 		return ""
@@ -213,7 +214,7 @@ func (s *stage) data(path string) string {
 }
 
 // children returns a condition for await: path has exactly these children.
-func (s *stage) children(path string, want ...string) func() string {
+func (s *scenario) children(path string, want ...string) func() string {
 	return func() string {
 		names, _, err := s.client.Children(path)
 		slices.Sort(names)
@@ -224,9 +225,9 @@ func (s *stage) children(path string, want ...string) func() string {
 	}
 }
 
-// shown waits until `hquorum others` shows the program with a leader whose name starts with leader,
+// awaitListed waits until `hquorum others` shows the program with a leader whose name starts with leader,
 // and with that number of live members. `hquorum tree` must name the same leader.
-func (s *stage) shown(name, leader string, members int) {
+func (s *scenario) awaitListed(name, leader string, members int) {
 	s.Helper()
 	s.await("hquorum shows that", func() string {
 		var others apitypes.Others
@@ -251,13 +252,13 @@ func (s *stage) shown(name, leader string, members int) {
 	})
 }
 
-// hquorum runs a command against the quorum, and decodes its JSON output into answer.
-func (s *stage) hquorum(answer any, args ...string) error {
+// hquorum runs a command against the quorum, and decodes its JSON output into response.
+func (s *scenario) hquorum(response any, args ...string) error {
 	var out bytes.Buffer
 	root := cli.Command("")
 	root.SetOut(&out)
 	root.SetArgs(append(args, "--zk", s.quorum.Addr(), "-o", "json"))
-	return errors.Join(root.ExecuteContext(s.Context()), json.Unmarshal(out.Bytes(), answer))
+	return errors.Join(root.ExecuteContext(s.Context()), json.Unmarshal(out.Bytes(), response))
 }
 
 // without removes name from names.
@@ -266,7 +267,7 @@ func without(names []string, name string) []string {
 }
 
 // file writes a configuration file and returns its path.
-func (s *stage) file(name, text string) string {
+func (s *scenario) file(name, text string) string {
 	s.Helper()
 	path := filepath.Join(s.Dir, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -278,8 +279,8 @@ func (s *stage) file(name, text string) string {
 	return path
 }
 
-// ask sends an HTTP request, and returns the response body or the text of the error.
-func ask(ctx context.Context, method, url, body string) string {
+// fetch sends an HTTP request, and returns the response body or the text of the error.
+func fetch(ctx context.Context, method, url, body string) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
@@ -287,12 +288,12 @@ func ask(ctx context.Context, method, url, body string) string {
 		return err.Error()
 	}
 	r.Header.Set("Content-Type", "application/json")
-	answer, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err.Error()
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return err.Error()
 	}

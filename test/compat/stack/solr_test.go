@@ -14,10 +14,11 @@ import (
 //go:embed Solr.java
 var solrNode []byte
 
-// TestSolr checks that two nodes keep a collection's configuration in the quorum and elect its shard leader.
-func TestSolr(t *testing.T) {
+// TestSolrElectsANewShardLeader checks that two nodes keep a collection's configuration in the quorum and elect its
+// shard leader.
+func TestSolrElectsANewShardLeader(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "solr")
+	s := newScenario(t, "solr")
 	s.compile("Solr.java", solrNode)
 	s.file("conf/solrconfig.xml", `<config><luceneMatchVersion>8.11.3</luceneMatchVersion><updateHandler class="solr.DirectUpdateHandler2"><updateLog/></updateHandler>
 <requestHandler name="/select" class="solr.SearchHandler"/><schemaFactory class="ClassicIndexSchemaFactory"/></config>`)
@@ -45,7 +46,7 @@ func TestSolr(t *testing.T) {
 		names[0], names[1] = names[1], names[0]
 	}
 	s.await("two nodes live", s.children("/solr/live_nodes", names...))
-	s.register("/solr/live_nodes/"+names[0], "/solr/live_nodes/"+names[1])
+	s.trackSessions("/solr/live_nodes/"+names[0], "/solr/live_nodes/"+names[1])
 
 	answered := func(i int, what, path, body string) {
 		t.Helper()
@@ -54,7 +55,7 @@ func TestSolr(t *testing.T) {
 				Header struct{ Status *int } `json:"responseHeader"`
 			}
 			method := map[bool]string{true: "GET", false: "POST"}[body == ""]
-			text := ask(t.Context(), method, "http://"+addresses[i]+"/solr"+path, body)
+			text := fetch(t.Context(), method, "http://"+addresses[i]+"/solr"+path, body)
 			if json.Unmarshal([]byte(text), &answer) != nil || answer.Header.Status == nil || *answer.Header.Status != 0 {
 				return text
 			}
@@ -88,7 +89,7 @@ func TestSolr(t *testing.T) {
 		}
 		return ""
 	})
-	s.shown("Solr", "127.0.0.1:", 1)
+	s.awaitListed("Solr", "127.0.0.1:", 1)
 	left := 0
 	if addresses[0]+"_solr" == first {
 		left = 1

@@ -11,11 +11,11 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestYARN checks that one of two ResourceManagers is active, and that the other finds its
+// TestYARNResourceManagersFailOver checks that one of two ResourceManagers is active, and that the other finds its
 // applications in the quorum when it takes over.
-func TestYARN(t *testing.T) {
+func TestYARNResourceManagersFailOver(t *testing.T) {
 	suite.In(t, suite.Stack)
-	s := begin(t, "yarn")
+	s := newScenario(t, "yarn")
 	names, pages := []string{"rm1", "rm2"}, map[string]string{}
 	yarn := map[string]string{
 		"yarn.resourcemanager.ha.enabled": "true", "yarn.resourcemanager.ha.rm-ids": "rm1,rm2", "yarn.resourcemanager.cluster-id": "mine",
@@ -32,8 +32,11 @@ func TestYARN(t *testing.T) {
 	managers := map[string]*peer.Process{}
 	for _, name := range names {
 		yarn["yarn.resourcemanager.ha.id"] = name
-		s.hadoop(name, map[string]map[string]string{
-			"core-site.xml": {"hadoop.zk.address": s.quorum.Addr(), "hadoop.zk.timeout-ms": timeout, "hadoop.tmp.dir": s.Dir + "/tmp-" + name},
+		s.writeHadoopConf(name, map[string]map[string]string{
+			"core-site.xml": {
+				"hadoop.zk.address": s.quorum.Addr(), "hadoop.zk.timeout-ms": sessionTimeout,
+				"hadoop.tmp.dir": s.Dir + "/tmp-" + name,
+			},
 			"yarn-site.xml": yarn,
 			"capacity-scheduler.xml": {
 				"yarn.scheduler.capacity.root.queues": "default", "yarn.scheduler.capacity.root.default.capacity": "100", "yarn.scheduler.capacity.maximum-am-resource-percent": "1",
@@ -46,7 +49,7 @@ func TestYARN(t *testing.T) {
 		var info struct {
 			ClusterInfo struct{ HAState string } `json:"clusterInfo"`
 		}
-		text := ask(t.Context(), "GET", pages[name]+"/info", "")
+		text := fetch(t.Context(), "GET", pages[name]+"/info", "")
 		if json.Unmarshal([]byte(text), &info) != nil {
 			return text
 		}
@@ -70,17 +73,20 @@ func TestYARN(t *testing.T) {
 	var application struct {
 		ID string `json:"application-id"`
 	}
-	if text := ask(t.Context(), "POST", pages[active]+"/apps/new-application", ""); json.Unmarshal([]byte(text), &application) != nil || application.ID == "" {
-		t.Fatal(text)
+	created := fetch(t.Context(), "POST", pages[active]+"/apps/new-application", "")
+	if json.Unmarshal([]byte(created), &application) != nil || application.ID == "" {
+		t.Fatal(created)
 	}
-	if text := ask(t.Context(), "POST", pages[active]+"/apps", fmt.Sprintf(`{"application-id": %q, "application-name": "mine", "application-type": "YARN",
+	if text := fetch(t.Context(), "POST", pages[active]+"/apps",
+		fmt.Sprintf(`{"application-id": %q, "application-name": "mine", "application-type": "YARN",
 		"am-container-spec": {"commands": {"command": "true"}}, "resource": {"memory": 128, "vCores": 1}}`, application.ID)); text != "" {
 		t.Fatal(text)
 	}
 	knows := func(name string) {
 		t.Helper()
 		s.await(name+" knows the application", func() string {
-			if text := ask(t.Context(), "GET", pages[name]+"/apps/"+application.ID, ""); !strings.Contains(text, `"state":"ACCEPTED"`) {
+			text := fetch(t.Context(), "GET", pages[name]+"/apps/"+application.ID, "")
+			if !strings.Contains(text, `"state":"ACCEPTED"`) {
 				return text
 			}
 			return ""
@@ -103,5 +109,5 @@ func TestYARN(t *testing.T) {
 		return ""
 	})
 	knows(standby)
-	s.shown("YARN", standby, 0)
+	s.awaitListed("YARN", standby, 0)
 }
