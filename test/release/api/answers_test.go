@@ -20,15 +20,16 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestAnswers asks three members what the manual asks. To save time, CI only plays their HBase.
-func TestAnswers(t *testing.T) {
+// TestDocumentedQueriesStillWork tries the manual's routes, commands, Go snippets and metrics on three members. To save
+// time, CI uses a fake HBase.
+func TestDocumentedQueriesStillWork(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	t.Parallel()
 	server, java := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})[0], suite.Runs(suite.Upgrade)
 	if java {
 		startHBase(t, server.Addr())
 	} else {
-		playHBase(t, server.Addr())
+		startFakeHBase(t, server.Addr())
 	}
 	locate := []string{"locate", "orders", "a", "--admin", server.AdminAddr()}
 	peer.Prints(t, time.Minute, server.Binary(), locate, "orders,")
@@ -44,24 +45,24 @@ func get(ctx context.Context, server *peer.Hquorum, path string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return "", err
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("got %s, %.300s; want 200", answer.Status, body)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("got %s, %.300s; want 200", response.Status, body)
 	}
 	return string(body), err
 }
 
 func checkRoutes(t *testing.T, server *peer.Hquorum, moment string) {
 	routes := slices.Concat(
-		shown(t, `^docs/observability\.md$`, "(?m)^\\| `(/\\w*)` \\| [^[]", 5), // /v1 is only a prefix
-		shown(t, pages, "`(/v1/[a-z.]+)`", 4),
+		findInRelease(t, `^docs/observability\.md$`, "(?m)^\\| `(/\\w*)` \\| [^[]", 5), // /v1 is only a prefix
+		findInRelease(t, pages, "`(/v1/[a-z.]+)`", 4),
 	)
-	for _, item := range shown(t, `^docs/http\.md$`, `(?m)^- \*\*Below (.*\n(?:  .*\n)*)`, 2) {
+	for _, item := range findInRelease(t, `^docs/http\.md$`, `(?m)^- \*\*Below (.*\n(?:  .*\n)*)`, 2) {
 		names := regexp.MustCompile("`(.*?)`").FindAllStringSubmatch(item, -1)
 		for _, name := range names[1:] {
 			routes = append(routes, names[0][1]+"/"+name[1])
@@ -71,30 +72,32 @@ func checkRoutes(t *testing.T, server *peer.Hquorum, moment string) {
 		"/v1/znode": "?path=/hbase/master", "/v1/history": "?path=/hbase", "/v1/diff": "?from=" + moment,
 		"/v1/clusters/hbase/locate": "?table=orders&row=user42",
 	}
-	var asking sync.WaitGroup // questions about the past wait for seconds
-	defer asking.Wait()
+	var running sync.WaitGroup // queries about the past wait for seconds
+	defer running.Wait()
 	for _, route := range routes {
-		asking.Go(func() {
+		running.Go(func() {
 			_, err := get(t.Context(), server, strings.ReplaceAll(route, "{table}", "orders")+needs[route])
-			keeps(t, "route "+route, err)
+			checkKept(t, "route "+route, err)
 		})
 	}
 }
 
-// checkCommands runs those of the manual's command lines that only ask, and that name no file or placeholder.
+// checkCommands runs the manual's read-only command lines, except those that name a file or a placeholder.
 func checkCommands(t *testing.T, server *peer.Hquorum, moment string) {
-	asks := regexp.MustCompile(`^(diff|doctor|events|health|history|incident|locate|masters|meta|others|procedures|` +
-		`quorum|replication|rs|sessions|status|tree|watches|znode)\b`)
+	readOnly := regexp.MustCompile(`^(diff|doctor|events|health|history|incident|locate|masters|meta|others|` +
+		`procedures|quorum|replication|rs|sessions|status|tree|watches|znode)\b`)
 	incomplete := regexp.MustCompile(`--zk-data|--(zk|admin)$|PATH|register|^(history|znode)$`)
-	var asking sync.WaitGroup
-	defer asking.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
 	ran := 0
 	for _, args := range commandLines(t) {
 		line := strings.Join(args, " ")
-		if !asks.MatchString(line) || incomplete.MatchString(line) {
+		if !readOnly.MatchString(line) || incomplete.MatchString(line) {
 			continue
 		}
-		asking.Go(func() { keeps(t, "running hquorum "+line, ask(t, server, aimed(args, server, moment))) })
+		running.Go(func() {
+			checkKept(t, "running hquorum "+line, runQuery(t, server, retarget(args, server, moment)))
+		})
 		ran++
 	}
 	if ran < 20 {
@@ -102,21 +105,21 @@ func checkCommands(t *testing.T, server *peer.Hquorum, moment string) {
 	}
 }
 
-// ask runs a command, which must succeed and print something.
-func ask(t *testing.T, server *peer.Hquorum, args []string) error {
-	said, err := output(t, server.Binary(), nil, args...)
+// runQuery runs a command, which must succeed and print something.
+func runQuery(t *testing.T, server *peer.Hquorum, args []string) error {
+	out, err := output(t, server.Binary(), nil, args...)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && args[0] == "doctor" && exit.ExitCode() > 1 {
-		return nil // it has found a problem, such as a slow disk
+		return nil // it has a finding, such as a slow disk
 	}
-	if err == nil && said == "" {
+	if err == nil && out == "" {
 		return errors.New("it prints nothing")
 	}
 	return err
 }
 
-// aimed makes a command line ask server in place of the hosts that it names. Its first time of day becomes moment, and
-// a second one becomes now.
-func aimed(args []string, server *peer.Hquorum, moment string) []string {
+// retarget points a command line at server instead of the hosts that it names. Its first time of day becomes moment,
+// and a second one becomes the current time.
+func retarget(args []string, server *peer.Hquorum, moment string) []string {
 	clock := regexp.MustCompile(`^\d\d:\d\d$`)
 	for i := 1; i < len(args); i++ {
 		switch {
@@ -137,31 +140,31 @@ func aimed(args []string, server *peer.Hquorum, moment string) []string {
 
 // checkMetrics looks for the metrics of the manual, and for those that the release's alerts and Grafana dashboard use.
 func checkMetrics(t *testing.T, server *peer.Hquorum, java bool) {
-	names := shown(t, pages+`|^deploy/(prometheus/(alerts|recording)\.yaml|grafana/.*\.json)$`,
+	names := findInRelease(t, pages+`|^deploy/(prometheus/(alerts|recording)\.yaml|grafana/.*\.json)$`,
 		`(?:^|[^\w:])((?:hquorum|etcd)_\w*[a-z])(?:[^\w:]|$)`, 40)
-	if !java { // these come from answers that the played master does not give
+	if !java { // these come from responses that the fake master does not give
 		names = slices.DeleteFunc(names, regexp.MustCompile(`^hquorum_hbase_(master_ready|regions)$`).MatchString)
 	}
-	// One metric exists only while there is a problem, such as a cluster whose master is garbage.
+	// One metric exists only while there is a finding, such as for a cluster whose master znode holds garbage.
 	client := peer.Client(t, server.Addr(), 30*time.Second)
 	create(t, client, "/damaged/hbaseid", payload.Encode("master:16000", payload.ClusterID{ID: "damaged"}), 0)
 	create(t, client, "/damaged/running", payload.Encode("master:16000", payload.NewClusterUp(time.Now())), 0)
 	create(t, client, "/damaged/master", []byte("garbage"), 0)
 	var page string
 	has := func(name string) bool { return regexp.MustCompile(`(?m)^` + name + `(_bucket)?[ {]`).MatchString(page) }
-	awaited := func(name string) bool { return !has(name) && !intended("metric "+name) }
+	awaited := func(name string) bool { return !has(name) && !isIntendedBreak("metric "+name) }
 	err := poll.For(t.Context(), time.Minute, "all metrics", func(ctx context.Context) error {
 		now, err := get(ctx, server, "/metrics")
 		if err != nil {
 			return err
 		}
 		page = now
-		return exists(!slices.ContainsFunc(names, awaited))
+		return errIfGone(!slices.ContainsFunc(names, awaited))
 	})
 	if err != nil {
 		t.Log(err)
 	}
 	for _, name := range names {
-		keeps(t, "metric "+name, exists(has(name)))
+		checkKept(t, "metric "+name, errIfGone(has(name)))
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// A change is an intended break of the promise.
-type change struct {
-	// what is a regular expression for all of what no longer works, as a failure names it: "hquorum serve --alone",
-	// "key alone", "variable HQUORUM_ALONE", "route /v1/about", "parsing hquorum stay".
+// A breakingChange is an intended incompatibility with the last release.
+type breakingChange struct {
+	// what is a regular expression for the whole name of the broken feature, as a test failure prints it: "hquorum
+	// serve --alone", "key alone", "variable HQUORUM_ALONE", "route /v1/about", "parsing hquorum stay".
 	what string
 	// changelog is a part of the line under "Upgrading" that tells users what to do.
 	changelog string
@@ -21,29 +21,29 @@ type change struct {
 	old, new string
 }
 
-var breaks = []change{}
+var breaks = []breakingChange{}
 
-func (c change) covers(what string) bool {
+func (c breakingChange) covers(what string) bool {
 	return regexp.MustCompile("^(?:" + c.what + ")$").MatchString(what)
 }
 
-func intended(what string) bool {
-	return slices.ContainsFunc(breaks, func(c change) bool { return c.covers(what) })
+func isIntendedBreak(what string) bool {
+	return slices.ContainsFunc(breaks, func(c breakingChange) bool { return c.covers(what) })
 }
 
-// keeps fails t if err says that what no longer works, unless that is intended. It also fails a needless exception.
-func keeps(t *testing.T, what string, err error) {
+// checkKept fails t if a feature is broken (err is not nil) but not listed in breaks, or listed but not broken.
+func checkKept(t *testing.T, what string, err error) {
 	t.Helper()
 	switch {
-	case err != nil && !intended(what):
+	case err != nil && !isIntendedBreak(what):
 		t.Errorf("%s: %v\nThat worked in %s. Repair it, or list it in breaks_test.go.", what, err, version)
-	case err == nil && intended(what):
+	case err == nil && isIntendedBreak(what):
 		t.Errorf("%s works; want no exception for it in breaks_test.go", what)
 	}
 }
 
-// upgraded returns a file of the release after the steps that the changelog asks for.
-func upgraded(t *testing.T, file, text string) string {
+// applyUpgrade returns a file of the release after the steps that the changelog asks for.
+func applyUpgrade(t *testing.T, file, text string) string {
 	t.Helper()
 	for _, c := range breaks {
 		if c.covers(file) {

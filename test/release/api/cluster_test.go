@@ -27,8 +27,8 @@ func startHBase(t *testing.T, quorum string) {
 	peer.Need(t, client.Create(t.Context(), "orders", "cf"))
 }
 
-// playHBase is like startHBase, but needs no Java. Its servers answer only look-ups.
-func playHBase(t *testing.T, quorum string) {
+// startFakeHBase is like startHBase, but needs no Java. Its servers answer only look-ups.
+func startFakeHBase(t *testing.T, quorum string) {
 	t.Helper()
 	hbase, client := fakehbase.Start(t), peer.Client(t, quorum, 40*time.Second)
 	hbase.Stock(hbase.Meta, hbase.Meta)

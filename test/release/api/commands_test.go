@@ -26,8 +26,9 @@ var (
 	errGone = errors.New("it is gone")
 )
 
-// recorded returns the lines of a file in testdata. With -write, now replaces them first.
-func recorded(t *testing.T, name string, now []string) []string {
+// recordedLines returns the lines of a file in testdata. With -write, it first overwrites the file with the lines in
+// now.
+func recordedLines(t *testing.T, name string, now []string) []string {
 	t.Helper()
 	file := filepath.Join("testdata", name)
 	if *write {
@@ -40,15 +41,15 @@ func recorded(t *testing.T, name string, now []string) []string {
 	return all
 }
 
-func exists(found bool) error {
+func errIfGone(found bool) error {
 	if !found {
 		return errGone
 	}
 	return nil
 }
 
-// TestFlags looks for each command and flag that the release's --help shows.
-func TestFlags(t *testing.T) {
+// TestFlagsOfTheLastReleaseExist looks for each command and flag that the release's --help shows.
+func TestFlagsOfTheLastReleaseExist(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	var visible []string
 	accepted := map[string][]string{}
@@ -74,12 +75,12 @@ func TestFlags(t *testing.T) {
 		}
 	}
 	list(root())
-	for _, line := range recorded(t, "flags.txt", visible) {
+	for _, line := range recordedLines(t, "flags.txt", visible) {
 		command, flags, _ := strings.Cut(line, ":")
 		now, found := accepted[command]
-		if keeps(t, command, exists(found)); found {
+		if checkKept(t, command, errIfGone(found)); found {
 			for name := range strings.FieldsSeq(flags) {
-				keeps(t, command+" "+name, exists(slices.Contains(now, name)))
+				checkKept(t, command+" "+name, errIfGone(slices.Contains(now, name)))
 			}
 		}
 	}
@@ -97,12 +98,12 @@ func root() *cobra.Command {
 // commandLines returns the manual's calls of hquorum, in blocks and in sentences, as lists of arguments.
 func commandLines(t *testing.T) (all [][]string) {
 	t.Helper()
-	texts := shown(t, pages, "`(hquorum [a-z-][^`]*)`", 50)
+	texts := findInRelease(t, pages, "`(hquorum [a-z-][^`]*)`", 50)
 	calls := map[string]string{ // by the kind of block; a console also has output
 		"": `(?m)(?:^\s*|\$ |bin/|sudo )(hquorum [a-z-].*)`, "console": `(?m)^\$ (?:bin/|sudo )?(hquorum [a-z-].*)`,
 	}
 	shell := strings.NewReplacer("\\\n", "", "$(hostname)", "localhost", "/opt/job", "true")
-	for _, block := range shown(t, pages, "(?s)```(.*?)```", 50) {
+	for _, block := range findInRelease(t, pages, "(?s)```(.*?)```", 50) {
 		if call, ok := calls[regexp.MustCompile(`^\w*`).FindString(block)]; ok {
 			for _, match := range regexp.MustCompile(call).FindAllStringSubmatch(shell.Replace(block), -1) {
 				texts = append(texts, match[1])
@@ -123,8 +124,8 @@ func commandLines(t *testing.T) (all [][]string) {
 	return slices.CompactFunc(all, slices.Equal)
 }
 
-// TestCommandLines parses the manual's command lines, and runs none.
-func TestCommandLines(t *testing.T) {
+// TestCommandLinesOfTheLastReleaseParse parses the manual's command lines, and runs none.
+func TestCommandLinesOfTheLastReleaseParse(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	for _, args := range commandLines(t) {
 		c, rest, err := root().Find(args)
@@ -138,7 +139,7 @@ func TestCommandLines(t *testing.T) {
 		if err == nil && c.Flags().NArg() > 0 {
 			err = c.ValidateArgs(c.Flags().Args())
 		}
-		keeps(t, "parsing hquorum "+strings.Join(args, " "), err)
+		checkKept(t, "parsing hquorum "+strings.Join(args, " "), err)
 	}
 }
 
@@ -149,9 +150,9 @@ func output(t *testing.T, binary string, env []string, args ...string) (string, 
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), env...)
-	said, err := cmd.CombinedOutput()
+	out, err := cmd.CombinedOutput()
 	if err != nil {
-		err = fmt.Errorf("%w: %s", err, said)
+		err = fmt.Errorf("%w: %s", err, out)
 	}
-	return string(said), err
+	return string(out), err
 }

@@ -2,10 +2,10 @@
 // manual and the release's examples from git, and try them on this checkout:
 //
 //   - The examples and the manual's Go snippets compile and run.
-//   - The manual's command lines are accepted, and those that only ask get their answer.
+//   - The manual's command lines are accepted, and the read-only ones succeed.
 //   - The documented flags, keys, variables, routes and metrics exist.
 //
-// CI only compiles the examples, and plays HBase. The suite upgrade runs them, and starts a real HBase.
+// CI only compiles the examples, and uses a fake HBase. The suite upgrade runs them, and starts a real HBase.
 //
 // breaks_test.go lists what was broken on purpose. testdata/added.txt lists the names that were exported on purpose.
 // readable_test.go keeps internal types out of public signatures.

@@ -43,16 +43,16 @@ func (w workspace) run(args ...string) {
 	w.Helper()
 	cmd := exec.CommandContext(w.Context(), "go", args...)
 	cmd.Dir, cmd.Env = w.dir, w.env
-	if said, err := cmd.CombinedOutput(); err != nil {
+	if out, err := cmd.CombinedOutput(); err != nil {
 		w.Fatalf("go %s: %v\n%s\nThat worked in %s. Repair it, or list its upgrade in breaks_test.go.",
-			strings.Join(args, " "), err, said, version)
+			strings.Join(args, " "), err, out, version)
 	}
 }
 
 // addExamples adds the programs in examples/ with the tests that run them, and the packages' examples.
 func (w workspace) addExamples() {
 	w.Helper()
-	files := released(w.T, `^examples/.*\.go$|(^|/)example\w*_test\.go$`)
+	files := releasedFiles(w.T, `^examples/.*\.go$|(^|/)example\w*_test\.go$`)
 	if len(files) < 40 {
 		w.Fatalf("got %d files of examples; want at least 40", len(files))
 	}
@@ -60,7 +60,7 @@ func (w workspace) addExamples() {
 	omitted := regexp.MustCompile(`^examples/(gohbase/|zetta/\w+/.*_test\.go$)`)
 	for file, text := range files {
 		if !omitted.MatchString(file) {
-			w.add(file, upgraded(w.T, file, text))
+			w.add(file, applyUpgrade(w.T, file, text))
 		}
 	}
 }
@@ -72,10 +72,10 @@ func (w workspace) addSnippets(quorum string) {
 	local := strings.NewReplacer(`"localhost:2181"`, `"`+quorum+`"`, `":2181"`, `"127.0.0.1:0"`,
 		`"zk1:2181,zk2:2181,zk3:2181"`, "address", `"zk1:2281"`, "address")
 	blocks := map[string]string{} // by page and number, such as docs/go.md#1
-	for page, text := range released(w.T, pages) {
+	for page, text := range releasedFiles(w.T, pages) {
 		for i, block := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(text, -1) {
 			name := fmt.Sprint(page, "#", i+1)
-			switch code := local.Replace(upgraded(w.T, name, block[1])); {
+			switch code := local.Replace(applyUpgrade(w.T, name, block[1])); {
 			case regexp.MustCompile(`zk\d|:2[12]81`).MatchString(code):
 				w.Fatalf("%s names an address; want one of the test's own in its place:\n%s", name, code)
 			case strings.HasPrefix(code, "package main"):
@@ -98,9 +98,9 @@ func (w workspace) addSnippets(quorum string) {
 	}
 }
 
-// TestExamples compiles the release's examples. Outside CI, it also runs those that state their output, and the
-// programs that need no HBase.
-func TestExamples(t *testing.T) {
+// TestExamplesOfTheLastReleaseWork compiles the release's examples. Outside CI, it also runs those that state their
+// output, and the programs that need no HBase.
+func TestExamplesOfTheLastReleaseWork(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	t.Parallel()
 	w := newWorkspace(t)

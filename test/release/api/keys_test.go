@@ -12,15 +12,16 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestKeys sets each key of the release's --print-config to its default, in a file and as a variable. The server must
-// take the value from there.
-func TestKeys(t *testing.T) {
+// TestKeysOfTheLastReleaseTakeEffect sets each key of the release's --print-config to its default, in a file and as a
+// variable. The server must take the value from there.
+func TestKeysOfTheLastReleaseTakeEffect(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	binary, file := peer.Current(t), filepath.Join(t.TempDir(), "hquorum.yaml")
 	printed, err := output(t, binary, nil, "serve", "--print-config")
 	peer.Need(t, err)
 	var keys, variables []setting
-	for _, line := range recorded(t, "keys.txt", regexp.MustCompile(`(?m)[\w-]+: ".*"$`).FindAllString(printed, -1)) {
+	current := regexp.MustCompile(`(?m)[\w-]+: ".*"$`).FindAllString(printed, -1)
+	for _, line := range recordedLines(t, "keys.txt", current) {
 		key, value, _ := strings.Cut(line, ": ")
 		keys = append(keys, setting{"key " + key, line, key + " .*hquorum.yaml"})
 		if value = strings.Trim(value, `"`); value != "" { // an empty variable counts as unset
@@ -45,32 +46,33 @@ func checkSettings(t *testing.T, all []setting, try func(texts []string) (string
 	t.Helper()
 	var texts []string
 	for _, s := range all {
-		if !intended(s.what) {
+		if !isIntendedBreak(s.what) {
 			texts = append(texts, s.text)
 		}
 	}
 	together, err := try(texts)
 	if err != nil {
-		keeps(t, "serve --check", err)
+		checkKept(t, "serve --check", err)
 		return
 	}
 	for _, s := range all {
-		said, err := together, error(nil)
-		if intended(s.what) {
-			said, err = try([]string{s.text})
+		out, err := together, error(nil)
+		if isIntendedBreak(s.what) {
+			out, err = try([]string{s.text})
 		}
-		keeps(t, s.what, cmp.Or(err, exists(regexp.MustCompile("(?m)^"+s.row).MatchString(said))))
+		checkKept(t, s.what, cmp.Or(err, errIfGone(regexp.MustCompile("(?m)^"+s.row).MatchString(out))))
 	}
 }
 
-// TestVariables sets the variables that the manual names. hquorum warns of those that it does not know.
-func TestVariables(t *testing.T) {
+// TestVariablesOfTheLastReleaseAreKnown sets the variables that the manual names. hquorum warns of those that it does
+// not know.
+func TestVariablesOfTheLastReleaseAreKnown(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
 	binary := peer.Current(t)
-	for _, name := range shown(t, pages, `\b(HQUORUM_[A-Z_]+)`, 10) {
+	for _, name := range findInRelease(t, pages, `\b(HQUORUM_[A-Z_]+)`, 10) {
 		if name != "HQUORUM_PD_SERVER" { // which is for a test
-			said, err := output(t, binary, []string{name + "=1"}, "version")
-			keeps(t, "variable "+name, cmp.Or(err, exists(!strings.Contains(said, name))))
+			out, err := output(t, binary, []string{name + "=1"}, "version")
+			checkKept(t, "variable "+name, cmp.Or(err, errIfGone(!strings.Contains(out, name))))
 		}
 	}
 }

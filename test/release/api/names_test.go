@@ -21,11 +21,11 @@ import (
 // private matches the folders and files that users cannot import, or that are not meant for them.
 var private = regexp.MustCompile(`(^|/)(internal|testdata|\.[^/]+)(/|$)|^(test|cmd|examples|deploy)(/|$)|_test\.go$`)
 
-// TestNamesAreAddedOnPurpose wants each exported name in the last release, or in added.txt. Only the first three words
-// of a line there count, so a type may follow them.
+// TestNamesAreAddedOnPurpose requires each exported name to be in the last release or in added.txt. Only the first
+// three words of a line there count, so a type may follow them.
 func TestNamesAreAddedOnPurpose(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
-	known, now := exported(t, released(t, `\.go$`)), exported(t, checkedOut(t))
+	known, now := exportedNames(t, releasedFiles(t, `\.go$`)), exportedNames(t, checkoutFiles(t))
 	for _, line := range lines(read(t, "testdata/added.txt")) {
 		words := strings.Fields(line)
 		name := strings.Join(words[:min(3, len(words))], " ")
@@ -40,8 +40,8 @@ func TestNamesAreAddedOnPurpose(t *testing.T) {
 	}
 }
 
-// checkedOut returns the text of the Go files in the checkout's public folders.
-func checkedOut(t *testing.T) map[string]string {
+// checkoutFiles returns the text of the Go files in the checkout's public folders.
+func checkoutFiles(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}
 	peer.Need(t, fs.WalkDir(os.DirFS(checkout), ".", func(file string, entry fs.DirEntry, err error) error {
@@ -56,8 +56,9 @@ func checkedOut(t *testing.T) map[string]string {
 	return files
 }
 
-// exported returns the names that the public ones of these files declare, such as "election: method Term.Lost".
-func exported(t *testing.T, files map[string]string) map[string]bool {
+// exportedNames returns the exported names that the public packages among files declare, such as "election: method
+// Term.Lost".
+func exportedNames(t *testing.T, files map[string]string) map[string]bool {
 	t.Helper()
 	positions, packages := token.NewFileSet(), map[string][]*ast.File{}
 	for file, text := range files {
@@ -74,7 +75,7 @@ func exported(t *testing.T, files map[string]string) map[string]bool {
 		if dir == "." {
 			dir = module
 		}
-		for _, name := range declared(p) {
+		for _, name := range declaredNames(p) {
 			names[dir+": "+name] = true
 		}
 	}
@@ -84,7 +85,7 @@ func exported(t *testing.T, files map[string]string) map[string]bool {
 	return names
 }
 
-func declared(p *doc.Package) (names []string) {
+func declaredNames(p *doc.Package) (names []string) {
 	values, funcs := slices.Concat(p.Consts, p.Vars), p.Funcs
 	for _, t := range p.Types {
 		values, funcs = slices.Concat(values, t.Consts, t.Vars), slices.Concat(funcs, t.Funcs)

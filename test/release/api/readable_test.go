@@ -17,7 +17,7 @@ import (
 // go doc does not show the fields of an internal type, so a reader could not learn what such a signature means.
 func TestPublicSignaturesNameNoInternalType(t *testing.T) {
 	suite.In(t, suite.Upgrade, suite.Sample)
-	for file, text := range checkedOut(t) {
+	for file, text := range checkoutFiles(t) {
 		if private.MatchString(file) {
 			continue
 		}

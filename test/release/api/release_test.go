@@ -33,8 +33,8 @@ var archive = sync.OnceValues(func() ([]byte, error) {
 	return exec.Command("git", "-C", checkout, "archive", commit, ":!test", ":!internal", ":!docs/img").Output()
 })
 
-// released returns the text of each file of the release whose path matches a pattern.
-func released(t *testing.T, pattern string) map[string]string {
+// releasedFiles returns the text of each file of the release whose path matches a pattern.
+func releasedFiles(t *testing.T, pattern string) map[string]string {
 	t.Helper()
 	all, err := archive()
 	if err != nil {
@@ -58,12 +58,12 @@ func released(t *testing.T, pattern string) map[string]string {
 // pages matches the manual. The design decisions in docs/adr are no part of it.
 const pages = `^(README|SECURITY|docs/[^/]+)\.md$`
 
-// shown returns the first group of each match of pattern in the release's files, sorted and without repetitions. It
-// ends the test if there are fewer than least, so that a mistake in a pattern cannot make a test pass.
-func shown(t *testing.T, files, pattern string, least int) []string {
+// findInRelease returns the first group of each match of pattern in the release's files, sorted and without
+// repetitions. It ends the test if there are fewer than least, so that a mistake in a pattern cannot make a test pass.
+func findInRelease(t *testing.T, files, pattern string, least int) []string {
 	t.Helper()
 	found, expr := map[string]bool{}, regexp.MustCompile(pattern)
-	for _, text := range released(t, files) {
+	for _, text := range releasedFiles(t, files) {
 		for _, match := range expr.FindAllStringSubmatch(text, -1) {
 			found[match[1]] = true
 		}

@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	folders   = 100 // enough for the conversion to take a moment
-	inEach    = 1000
-	rounds    = 3
-	converted = "the data is converted"
+	folders         = 100 // enough for the conversion to take a moment
+	znodesPerFolder = 1000
+	rounds          = 3
+	converted       = "the data is converted"
 )
 
-// TestKilledWhileConverting kills the server (kill -9) at random moments of a conversion. Nothing
+// TestConversionSurvivesAKill kills the server (kill -9) at random moments of a conversion. Nothing
 // may be lost, and the next start must finish the conversion.
-func TestKilledWhileConverting(t *testing.T) {
+func TestConversionSurvivesAKill(t *testing.T) {
 	suite.In(t, suite.Upgrade)
 	old, current := peer.Release(t, peer.FirstBuild), peer.Current(t)
 	s := peer.Serve(t, 1, peer.HquorumOptions{Binary: old})[0]
@@ -96,7 +96,7 @@ func fill(t *testing.T, addr string) {
 	open := []wire.ACL{{Perms: wire.PermAll, Scheme: "world", ID: "anyone"}}
 	for i := range folders {
 		ops := []wire.Op{{Code: wire.Create, Path: folder(i), ACL: open}}
-		for j := range inEach {
+		for j := range znodesPerFolder {
 			ops = append(ops, wire.Op{Code: wire.Create, Path: fmt.Sprintf("%s/%d", folder(i), j), Data: fmt.Appendf(nil, "%0200d", i*j), ACL: open})
 		}
 		if _, err := c.Do(wire.Op{Code: wire.Multi, Ops: ops}); err != nil {
@@ -116,7 +116,7 @@ func digest(t *testing.T, addr string) (sum [sha256.Size]byte) {
 	all := sha256.New()
 	for i := range folders {
 		names, err := c.Do(wire.Op{Code: wire.GetChildren, Path: folder(i)})
-		if err != nil || len(names.Children) != inEach {
+		if err != nil || len(names.Children) != znodesPerFolder {
 			t.Fatalf("%s has %d children: %v", folder(i), len(names.Children), err)
 		}
 		slices.Sort(names.Children)

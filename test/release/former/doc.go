@@ -48,7 +48,7 @@ type Expected struct {
 const (
 	// LostPath is a znode that only history/abandoned.1 has. Its data is its path.
 	LostPath = "/lost-in-a-restore"
-	// Disputant is the server that has left the note of a dispute.
+	// Disputant is the server that has stored a note disputing etcd's data: it has seen writes that etcd lacks.
 	Disputant = "zk9"
 )
 

@@ -29,9 +29,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestOldDiskOpensNothing upgrades three members of the last release, and changes their secret of raw bytes, one member
-// at a time while clients write. Afterwards nothing on a member's old disk may open a peer port.
-func TestOldDiskOpensNothing(t *testing.T) {
+// TestOldDiskOpensNoPeerPortAfterANewSecret upgrades three members of the last release, and replaces their secret,
+// which consists of raw bytes, one member at a time while clients write. Afterwards, no credential on a member's old
+// disk may open a peer port.
+func TestOldDiskOpensNoPeerPortAfterANewSecret(t *testing.T) {
 	suite.In(t, suite.Upgrade)
 	old, current := peer.Release(t, peer.LastRelease), peer.Current(t)
 	t.Parallel()
@@ -49,19 +50,19 @@ func TestOldDiskOpensNothing(t *testing.T) {
 		counters.Await(0)
 	}
 	disk := copyCredentials(t, servers[0])
-	disk.opens(t, "the last release", servers[1], "certificate", "raft")
+	disk.awaitAccepted(t, "the last release", servers[1], "certificate", "raft")
 
 	restart(servers[0], raw)
 	for _, s := range servers[:2] { // each release gets the other's report
 		poll.Until(t, time.Minute, "hquorum quorum to name both versions", func() bool {
-			said, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
-			return strings.Count(string(said), " "+version.Oldest+" ") >= 2 &&
-				strings.Contains(string(said), version.Number)
+			out, _ := exec.CommandContext(t.Context(), current, "quorum", "--admin", "http://"+s.AdminAddr()).Output()
+			return strings.Count(string(out), " "+version.Oldest+" ") >= 2 &&
+				strings.Contains(string(out), version.Number)
 		})
 	}
 	restart(servers[1], raw)
 	restart(servers[2], raw)
-	disk.opens(t, "the upgrade", servers[0], "certificate", "raft")
+	disk.awaitAccepted(t, "the upgrade", servers[0], "certificate", "raft")
 
 	for _, content := range [][]byte{slices.Concat(raw, next), next} {
 		for _, s := range servers {
@@ -69,7 +70,7 @@ func TestOldDiskOpensNothing(t *testing.T) {
 		}
 	}
 	for _, s := range servers {
-		disk.opens(t, "a new secret", s)
+		disk.awaitAccepted(t, "a new secret", s)
 	}
 	stopCounters(t, counters, servers[0])
 }
@@ -109,8 +110,8 @@ func copyCredentials(t *testing.T, s *peer.Hquorum) *credentials {
 	return c
 }
 
-// opens waits until exactly the wanted ways lead into the peer port of s.
-func (c *credentials) opens(t *testing.T, after string, s *peer.Hquorum, want ...string) {
+// awaitAccepted waits until the peer port of s accepts exactly the credentials named in want.
+func (c *credentials) awaitAccepted(t *testing.T, after string, s *peer.Hquorum, want ...string) {
 	t.Helper()
 	var address string
 	for entry := range strings.SplitSeq(s.Option("--members"), ",") {
@@ -119,12 +120,12 @@ func (c *credentials) opens(t *testing.T, after string, s *peer.Hquorum, want ..
 		}
 	}
 	poll.Until(t, time.Minute, fmt.Sprintf("only %v to lead into %s after %s", want, address, after), func() bool {
-		return slices.Equal(c.ways(t, address), want)
+		return slices.Equal(c.accepted(t, address), want)
 	})
 }
 
-// ways returns the credentials with which a peer port answers.
-func (c *credentials) ways(t *testing.T, address string) (open []string) {
+// accepted returns the names of the credentials that a peer port accepts.
+func (c *credentials) accepted(t *testing.T, address string) (open []string) {
 	t.Helper()
 	key := func() *record.Secret { return &c.key }
 	members := &relay.Members{
@@ -137,18 +138,18 @@ func (c *credentials) ways(t *testing.T, address string) (open []string) {
 			t.Fatal(err)
 		}
 		config.VerifyConnection = nil // a thief does not care who answers
-		if answers(address, "/report", config) {
+		if respondsOK(address, "/report", config) {
 			open = append(open, name)
 		}
 	}
 	raft := &tls.Config{Certificates: []tls.Certificate{c.certificate}, InsecureSkipVerify: true}
-	if answers(address, "/members", raft) {
+	if respondsOK(address, "/members", raft) {
 		open = append(open, "raft")
 	}
 	return open
 }
 
-func answers(address, path string, config *tls.Config) bool {
+func respondsOK(address, path string, config *tls.Config) bool {
 	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 10 * time.Second}, "tcp", address, config)
 	if err != nil {
 		return false
@@ -156,6 +157,6 @@ func answers(address, path string, config *tls.Config) bool {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
 	fmt.Fprintf(conn, "GET %s HTTP/1.0\r\n\r\n", path)
-	answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }

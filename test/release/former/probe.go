@@ -17,7 +17,7 @@ type Probe struct {
 	next    int // the server to try next
 }
 
-const probePatience = 10 * time.Minute
+const probeTimeout = 10 * time.Minute
 
 // NewProbe connects to the first of servers. The probe never uses a server that is not in the list.
 func NewProbe(servers ...string) (*Probe, error) {
@@ -59,7 +59,7 @@ func (p *Probe) Gap(do func() error) (longest time.Duration, err error) {
 
 // write makes one write, on any server that answers.
 func (p *Probe) write() error {
-	for end := time.Now().Add(probePatience); ; {
+	for end := time.Now().Add(probeTimeout); ; {
 		if p.Client != nil {
 			reply, err := p.Do(wire.Op{Code: wire.SetData, Path: "/probe", Version: -1})
 			if err == nil {

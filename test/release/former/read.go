@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
-const patience = 20 * time.Second
+const requestTimeout = 20 * time.Second
 
 // Client is a minimal synchronous ZooKeeper client.
 type Client struct {
@@ -30,15 +30,16 @@ func Connect(addr string, s Session, lastZxid int64) (*Client, error) {
 		password = make([]byte, 16)
 	}
 	request := wire.ConnectRequest{LastZxidSeen: lastZxid, Timeout: s.Timeout, SessionID: s.ID, Password: password, HasReadOnly: true}
-	answer, err := conn.Handshake(request.Frame(), patience)
-	if err == nil && answer.SessionID == 0 {
+	response, err := conn.Handshake(request.Frame(), requestTimeout)
+	if err == nil && response.SessionID == 0 {
 		err = fmt.Errorf("session %x has expired", s.ID)
 	}
 	if err != nil {
 		conn.Close()
 		return nil, err
 	}
-	return &Client{Conn: conn, Session: Session{ID: answer.SessionID, Password: answer.Password, Timeout: answer.Timeout}}, nil
+	session := Session{ID: response.SessionID, Password: response.Password, Timeout: response.Timeout}
+	return &Client{Conn: conn, Session: session}, nil
 }
 
 // Do sends a request and waits for its answer. It returns a ZooKeeper error code as an error.
@@ -79,7 +80,7 @@ func (c *Client) send(op wire.Op) (xid int32, err error) {
 
 func (c *Client) await(op wire.Op, xid int32) (wire.Reply, error) {
 	for {
-		frame, err := c.Read(patience)
+		frame, err := c.Read(requestTimeout)
 		switch {
 		case err != nil:
 			return wire.Reply{}, fmt.Errorf("%s %s: %w", op.Code, op.Path, err)

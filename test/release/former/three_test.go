@@ -53,7 +53,7 @@ func reserveRecordedPorts(t *testing.T) {
 }
 
 func openThree(t *testing.T, format string, options peer.HquorumOptions) {
-	want, servers := expected(t, format), serveThree(t, format, options)
+	want, servers := readExpected(t, format), serveThree(t, format, options)
 	for _, s := range servers {
 		compare(t, s.Addr(), want)
 		checkQuota(t, s.Addr(), want)
@@ -67,7 +67,7 @@ func openThree(t *testing.T, format string, options peer.HquorumOptions) {
 	} else {
 		checkMembers(t, servers)
 	}
-	sealed(t, binary, where...)
+	checkIntact(t, binary, where...)
 	saved := save(t, binary, where...)
 	checkDepartures(t, format, saved)
 	checkTables(t, filepath.Join(restore(t, binary, saved), "data"), want)

@@ -42,8 +42,8 @@ func launchAs(t *testing.T, s *peer.Hquorum, binary string) {
 func awaitQuorum(t *testing.T, binary string, at *peer.Hquorum, want string) {
 	t.Helper()
 	poll.Until(t, time.Minute, "hquorum quorum to say "+want, func() bool {
-		said, _ := exec.CommandContext(t.Context(), binary, "quorum", "--admin", at.AdminAddr()).CombinedOutput()
-		return strings.Contains(strings.Join(strings.Fields(string(said)), " "), want)
+		out, _ := exec.CommandContext(t.Context(), binary, "quorum", "--admin", at.AdminAddr()).CombinedOutput()
+		return strings.Contains(strings.Join(strings.Fields(string(out)), " "), want)
 	})
 }
 
@@ -96,8 +96,8 @@ func TestSkippedReleaseIsNamed(t *testing.T) {
 
 func run(t *testing.T, command string, args ...string) {
 	t.Helper()
-	if said, err := exec.CommandContext(t.Context(), command, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s failed: %v: %s", strings.Join(args[:2], " "), err, said)
+	if out, err := exec.CommandContext(t.Context(), command, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s failed: %v: %s", strings.Join(args[:2], " "), err, out)
 	}
 }
 

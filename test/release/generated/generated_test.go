@@ -11,8 +11,7 @@ import (
 
 const root = "../../.."
 
-// TestGeneratedCodeIsFresh writes the code of the protobuf messages once more, elsewhere,
-// and compares.
+// TestGeneratedCodeIsFresh generates the protobuf code into a temporary directory, and compares it with the checkout.
 func TestGeneratedCodeIsFresh(t *testing.T) {
 	suite.In(t, suite.Sample)
 	protos, err := filepath.Abs(root + "/internal/hbase/pb")
@@ -22,10 +21,10 @@ func TestGeneratedCodeIsFresh(t *testing.T) {
 	dir := t.TempDir()
 	generate := exec.Command("go", "run", ".", protos, dir)
 	generate.Dir = root + "/test/tools/generate"
-	if said, err := generate.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
+	if out, err := generate.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
 	}
-	here, fresh := generated(t, protos), generated(t, dir)
+	here, fresh := generatedFiles(t, protos), generatedFiles(t, dir)
 	if len(fresh) == 0 {
 		t.Fatal("nothing was generated")
 	}
@@ -40,8 +39,8 @@ func TestGeneratedCodeIsFresh(t *testing.T) {
 	}
 }
 
-// generated gives the text of each generated file of a directory.
-func generated(t *testing.T, dir string) map[string]string {
+// generatedFiles returns the text of each generated file in a directory.
+func generatedFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob(dir + "/*.pb.go")
 	if err != nil {

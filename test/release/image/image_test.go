@@ -82,8 +82,8 @@ func (c *container) start() {
 	c.podman(append(args, c.image.name)...)
 }
 
-// healthy waits until the image's own health check passes.
-func (c *container) healthy() {
+// awaitHealthy waits until the image's own health check passes.
+func (c *container) awaitHealthy() {
 	c.Helper()
 	ctx, cancel := context.WithTimeout(c.Context(), time.Minute)
 	defer cancel()
@@ -98,12 +98,12 @@ func (c *container) healthy() {
 	}
 }
 
-// TestOne checks that the data survives when a container is killed and replaced by a new one.
-func TestOne(t *testing.T) {
+// TestDataSurvivesItsContainer checks that the data survives when a container is killed and replaced by a new one.
+func TestDataSurvivesItsContainer(t *testing.T) {
 	suite.In(t, suite.Packages)
 	c := build(t).container("one", nil)
 	c.start()
-	c.healthy()
+	c.awaitHealthy()
 	if who := c.podman("top", c.name, "user"); strings.Contains(who, "root") {
 		t.Errorf("it runs as %s", who)
 	}
@@ -113,14 +113,15 @@ func TestOne(t *testing.T) {
 	}
 	c.podman("kill", c.name)
 	c.start()
-	c.healthy()
+	c.awaitHealthy()
 	if data, _, err := client.Get("/mine"); err != nil || string(data) != "kept" {
 		t.Errorf("%q, %v", data, err)
 	}
 }
 
-// TestThree checks that a cluster keeps serving while its containers are replaced one at a time.
-func TestThree(t *testing.T) {
+// TestClusterServesWhileContainersAreReplaced checks that a cluster keeps serving while its containers are replaced one
+// at a time.
+func TestClusterServesWhileContainersAreReplaced(t *testing.T) {
 	suite.In(t, suite.Packages, suite.Sample)
 	i := build(t)
 	var members []string
@@ -142,7 +143,7 @@ func TestThree(t *testing.T) {
 		all = append(all, c)
 	}
 	for _, c := range all {
-		c.healthy()
+		c.awaitHealthy()
 	}
 	client := peer.Client(t, all[0].listen, 10*time.Second)
 	if _, err := client.Create("/mine", []byte("kept"), 0, zk.WorldACL(zk.PermAll)); err != nil {
@@ -155,6 +156,6 @@ func TestThree(t *testing.T) {
 			t.Errorf("without %s: %v", c.name, err)
 		}
 		c.start()
-		c.healthy()
+		c.awaitHealthy()
 	}
 }

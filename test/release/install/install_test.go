@@ -18,7 +18,7 @@ type machine struct {
 	env  []string
 }
 
-func fresh(t *testing.T) *machine {
+func newMachine(t *testing.T) *machine {
 	t.Helper()
 	root, err := filepath.Abs("../../..")
 	if err != nil {
@@ -48,21 +48,22 @@ func (m *machine) latest() string {
 	return strings.TrimSpace(m.run(m.home, "git", "-C", filepath.Join(m.home, "hquorum.git"), "rev-parse", "HEAD"))
 }
 
-// TestGoInstall checks that a binary from go install reports its version and commit.
-func TestGoInstall(t *testing.T) {
+// TestGoInstallRecordsVersionAndCommit checks that a binary from go install reports its version and commit.
+func TestGoInstallRecordsVersionAndCommit(t *testing.T) {
 	suite.In(t, suite.Packages)
-	m := fresh(t)
+	m := newMachine(t)
 	commit := m.latest()
 	m.run(m.home, "go", "install", "github.com/hquorum/hquorum/cmd/hquorum@"+commit)
-	if said := m.run(m.home, filepath.Join(m.home, "hquorum"), "version"); !strings.HasPrefix(said, "hquorum "+version.Number+" ") || !strings.HasSuffix(said, " "+commit[:12]+"\n") {
-		t.Errorf("of commit %s it says %s", commit, said)
+	out := m.run(m.home, filepath.Join(m.home, "hquorum"), "version")
+	if !strings.HasPrefix(out, "hquorum "+version.Number+" ") || !strings.HasSuffix(out, " "+commit[:12]+"\n") {
+		t.Errorf("of commit %s it says %s", commit, out)
 	}
 }
 
-// TestGoGet checks that a program in an empty module can serve a quorum and become its master.
-func TestGoGet(t *testing.T) {
+// TestGoGetBuildsAWorkingProgram checks that a program in an empty module can serve a quorum and become its master.
+func TestGoGetBuildsAWorkingProgram(t *testing.T) {
 	suite.In(t, suite.Packages)
-	m := fresh(t)
+	m := newMachine(t)
 	if err := os.WriteFile(filepath.Join(m.home, "main.go"), []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}

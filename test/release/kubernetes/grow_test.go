@@ -9,14 +9,14 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// count is what a user adds to the kustomization to run more or fewer than three members.
-const count = `
+// replicasPatch is what a user adds to the kustomization to run more or fewer than three members.
+const replicasPatch = `
 replicas:
   - {name: hquorum, count: %d}
 `
 
-// list is what a user also adds to name these members.
-const list = `
+// membersPatch is what a user also adds to name these members.
+const membersPatch = `
 patches:
   - patch: |-
       apiVersion: apps/v1
@@ -31,21 +31,23 @@ patches:
                   - {name: HQUORUM_MEMBERS, value: "%s"}
 `
 
-// one is what a user adds to run a single member.
-var one = fmt.Sprintf(count+list, 1, "hquorum-0.hquorum-peers")
+// singleMember is what a user adds to run a single member.
+var singleMember = fmt.Sprintf(replicasPatch+membersPatch, 1, "hquorum-0.hquorum-peers")
 
-// TestGrow grows one member into three, and then into four. Its client must keep its session.
-func TestGrow(t *testing.T) {
+// TestGrowKeepsSessions grows one member into three, and then into four. Its client must keep its session.
+func TestGrowKeepsSessions(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
-	q := deploy(t, one, members...)
-	q.ready()
-	q.write()
-	q.provide("hquorum-3")
+	q := deploy(t, singleMember, members...)
+	q.awaitReady()
+	q.startWriter()
+	q.addVolumes("hquorum-3")
 	const four = "hquorum-0.hquorum-peers,hquorum-1.hquorum-peers,hquorum-2.hquorum-peers,hquorum-3.hquorum-peers"
-	for _, patches := range []string{"", fmt.Sprintf(list, four), fmt.Sprintf(count+list, 4, four)} {
+	for _, patches := range []string{
+		"", fmt.Sprintf(membersPatch, four), fmt.Sprintf(replicasPatch+membersPatch, 4, four),
+	} {
 		q.apply(former, patches)
-		q.ready()
-		q.writes()
+		q.awaitReady()
+		q.checkWrites()
 	}
 }

@@ -74,8 +74,8 @@ func (q *quorum) serve(name, class, jars string) {
 	q.create(fmt.Sprintf(server, name, words, repository, filepath.Join(folder, "hbase")))
 }
 
-// live returns the region servers that the quorum knows.
-func (q *quorum) live() (names []string) {
+// liveRegionServers returns the region servers that the quorum knows.
+func (q *quorum) liveRegionServers() (names []string) {
 	table, err := q.hquorum(members[0], "rs")
 	if err != nil {
 		return nil // there is no HBase yet
@@ -86,12 +86,12 @@ func (q *quorum) live() (names []string) {
 	return names
 }
 
-// TestHBase checks that HBase's servers keep their sessions while the quorum's pods are replaced,
+// TestHBaseSurvivesARollout checks that HBase's servers keep their sessions while the quorum's pods are replaced,
 // and that the quorum detects a server's crash long before its session would time out.
-func TestHBase(t *testing.T) {
+func TestHBaseSurvivesARollout(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	q := deploy(t, "", members...)
-	q.ready()
+	q.awaitReady()
 	jars, err := peer.Classpath(t.Context(), hbase, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -100,12 +100,12 @@ func TestHBase(t *testing.T) {
 	for _, name := range []string{"rs-0", "rs-1"} {
 		q.serve(name, "org.apache.hadoop.hbase.regionserver.HRegionServer", jars)
 	}
-	q.until("two region servers live", func() bool { return len(q.live()) == 2 })
+	q.until("two region servers live", func() bool { return len(q.liveRegionServers()) == 2 })
 
-	before := q.live()
+	before := q.liveRegionServers()
 	q.apply(latest, "")
-	q.ready()
-	if now := q.live(); !slices.Equal(now, before) {
+	q.awaitReady()
+	if now := q.liveRegionServers(); !slices.Equal(now, before) {
 		t.Errorf("there were %s, now there are %s", before, now)
 	}
 
@@ -113,14 +113,14 @@ func TestHBase(t *testing.T) {
 
 	// A slow node removes the address late. This rule keeps the port from refusing connections until then.
 	q.paste(fmt.Sprintf("ip netns exec %s iptables -I FORWARD -d %s -p tcp --syn --dport 16020 -j DROP",
-		q.of("rs-0", ".spec.nodeName"), q.of("rs-0", ".status.podIP")))
+		q.podField("rs-0", ".spec.nodeName"), q.podField("rs-0", ".status.podIP")))
 	q.wantCrash("rs-0", func() { q.kubectl("delete", "pod", "rs-0", "--force") })
 }
 
 // wantCrash kills a region server, and checks that the quorum notices long before the session's timeout.
 func (q *quorum) wantCrash(pod string, kill func()) {
 	q.Helper()
-	row := regexp.MustCompile(regexp.QuoteMeta(q.of(pod, ".status.podIP")) + `[:,]16020.*`)
+	row := regexp.MustCompile(regexp.QuoteMeta(q.podField(pod, ".status.podIP")) + `[:,]16020.*`)
 	kill()
 	killed, got := time.Now(), ""
 	q.until("the departure of "+pod, func() bool {

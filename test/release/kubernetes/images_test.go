@@ -16,18 +16,18 @@ import (
 // The two image tags. Both name the same image: ./node adds the tag former.
 const former, latest = "former", "latest"
 
-// images writes the images that the nodes need to the folder: hquorum, and the programs next to this file.
-func images() error {
+// buildImages writes the images that the nodes need to the folder: hquorum, and the programs next to this file.
+func buildImages() error {
 	if err := os.Mkdir(filepath.Join(folder, "images"), 0o755); err != nil {
 		return err
 	}
 	name := fmt.Sprintf("localhost/hquorum-kubernetes:%d", os.Getpid()) // unique among concurrent runs
-	err := peer.BuildImage(context.Background(), name, say)
-	return errors.Join(err, save(name, "hquorum"), program("pause"), program("writer"))
+	err := peer.BuildImage(context.Background(), name, progress)
+	return errors.Join(err, save(name, "hquorum"), buildProgramImage("pause"), buildProgramImage("writer"))
 }
 
-// program builds an image of a program.
-func program(name string) error {
+// buildProgramImage builds an image of a program.
+func buildProgramImage(name string) error {
 	dir, err := os.MkdirTemp(folder, "")
 	if err != nil {
 		return err

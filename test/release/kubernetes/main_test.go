@@ -20,13 +20,13 @@ import (
 )
 
 // folder holds the whole cluster: programs, images, logs, and the data of nodes and volumes.
-var folder = os.Getenv(inside)
+var folder = os.Getenv(folderVariable)
 
 // checkout is the top of the repository.
 const checkout = "../../.."
 
-// inside is the environment variable that passes the folder to the process that runs the tests.
-const inside = "HQUORUM_TEST_KUBERNETES"
+// folderVariable is the environment variable that passes the folder to the process that runs the tests.
+const folderVariable = "HQUORUM_TEST_KUBERNETES"
 
 // TestMain runs the tests in a second process, inside the cluster's namespaces. Their processes,
 // mounts and networks disappear when it exits.
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run()) // each test says why it does not run
 	}
 	if folder == "" {
-		if err := beside(); err != nil {
+		if err := runInNewCluster(); err != nil {
 			log.Fatal(err)
 		}
 		return
@@ -53,8 +53,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// beside sets up a new cluster, and runs the tests in it.
-func beside() error {
+// runInNewCluster sets up a new cluster, and runs the tests in it.
+func runInNewCluster() error {
 	var err error
 	if folder, err = os.MkdirTemp("", "hquorum-kubernetes-"); err != nil {
 		return err
@@ -63,7 +63,7 @@ func beside() error {
 	if err != nil {
 		return err
 	}
-	for _, step := range []func() error{programs, images} {
+	for _, step := range []func() error{fetchPrograms, buildImages} {
 		if err := step(); err != nil {
 			return errors.Join(err, os.RemoveAll(folder))
 		}
@@ -71,7 +71,7 @@ func beside() error {
 	runtime.LockOSThread() // the child dies with the thread that started it
 	tests := exec.Command("unshare", append([]string{"--mount", "--net", "--pid", "--fork", "--kill-child",
 		"--mount-proc", "./cluster", folder, self}, os.Args[1:]...)...)
-	tests.Env = append(os.Environ(), inside+"="+folder)
+	tests.Env = append(os.Environ(), folderVariable+"="+folder)
 	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
 	tests.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := errors.Join(tests.Run(), removeGroups()); err != nil {
@@ -80,25 +80,26 @@ func beside() error {
 	return os.RemoveAll(folder)
 }
 
-// say logs progress.
-func say(line string) { log.Print(line) }
+// progress logs progress.
+func progress(line string) { log.Print(line) }
 
-// programs fetches what the tests run, because the cluster has no route to the outside. Only etcd and the program that
-// enforces network policies are compiled.
-func programs() error {
+// fetchPrograms fetches what the tests run, because the cluster has no route to the outside. Only etcd and the program
+// that enforces network policies are compiled.
+func fetchPrograms() error {
 	ctx := context.Background()
-	bin, err := peer.CondaPrograms(ctx, say, "kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "coredns=1.8.4")
+	bin, err := peer.CondaPrograms(ctx, progress,
+		"kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "coredns=1.8.4")
 	if err != nil {
 		return err
 	}
-	etcd, etcdErr := peer.EtcdTool(ctx, "etcd", say)
-	_, hbaseErr := peer.Classpath(ctx, hbase, say)
-	_, zooKeeperErr := peer.Classpath(ctx, "zookeeper", say)
-	say("building the program for network policies")
+	etcd, etcdErr := peer.EtcdTool(ctx, "etcd", progress)
+	_, hbaseErr := peer.Classpath(ctx, hbase, progress)
+	_, zooKeeperErr := peer.Classpath(ctx, "zookeeper", progress)
+	progress("building the program for network policies")
 	policies := exec.Command("go", "build", "-gcflags=k8s.io/...=-N -l -dwarf=false", "-ldflags=-s -w",
 		"-o", filepath.Join(folder, "policies"), "sigs.k8s.io/kube-network-policies/cmd")
 	policies.Dir, policies.Env = "policies", append(os.Environ(), "CGO_ENABLED=0")
-	return errors.Join(etcdErr, hbaseErr, zooKeeperErr, run(policies), peer.EnsureContainerd(ctx, say),
+	return errors.Join(etcdErr, hbaseErr, zooKeeperErr, run(policies), peer.EnsureContainerd(ctx, progress),
 		os.Symlink(bin, filepath.Join(folder, "bin")), os.Symlink(etcd, filepath.Join(folder, "etcd")))
 }
 

@@ -69,7 +69,7 @@ func crashNode(number int) error {
 // signal sends a signal to a member's process.
 func (q *quorum) signal(member string, signal syscall.Signal) {
 	q.Helper()
-	id := strings.TrimPrefix(q.of(member, ".status.containerStatuses[0].containerID"), "containerd://")
+	id := strings.TrimPrefix(q.podField(member, ".status.containerStatuses[0].containerID"), "containerd://")
 	lists, err := filepath.Glob(groupDir("pids") + "/*/kubepods/*/*/" + id + "/cgroup.procs")
 	if err != nil || len(lists) != 1 {
 		q.Fatalf("%s is %s, whose processes are in %v, %v", member, id, lists, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// page returns docs/kubernetes.md from a text on.
+// page returns the passage of docs/kubernetes.md that follows the text from.
 func (q *quorum) page(from string) *manual.Passage {
 	q.Helper()
 	return manual.Read(q.T, "kubernetes.md", from)
@@ -23,7 +23,7 @@ func (q *quorum) try(commands string) error {
 	return run(shell)
 }
 
-// paste is try for commands that must succeed.
+// paste is like try, but the commands must succeed.
 func (q *quorum) paste(commands string) {
 	q.Helper()
 	peer.Need(q, q.try(commands))

@@ -11,14 +11,14 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestProbes checks that a member without a majority is not ready but is not restarted, and that a
-// member that hangs is restarted.
-func TestProbes(t *testing.T) {
+// TestProbesRestartOnlyHungMembers checks that a member without a majority is not ready but is not restarted, and that
+// a member that hangs is restarted.
+func TestProbesRestartOnlyHungMembers(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deploy(t, "", members...)
-	q.ready()
-	restarts := func(member string) string { return q.of(member, ".status.containerStatuses[0].restartCount") }
+	q.awaitReady()
+	restarts := func(member string) string { return q.podField(member, ".status.containerStatuses[0].restartCount") }
 
 	q.kubectl("scale", "statefulset/hquorum", "--replicas=1")
 	q.kubectl("wait", "pod/"+members[0], "--for=condition=Ready=false", "--timeout=5m")
@@ -31,12 +31,12 @@ func TestProbes(t *testing.T) {
 		t.Errorf("restarted %s times for want of a majority", n)
 	}
 	q.kubectl("scale", "statefulset/hquorum", "--replicas=3")
-	q.ready()
+	q.awaitReady()
 	if among := strings.Count(serving(), "["); among != len(members) {
 		t.Errorf("the service has %d addresses: %s", among, serving())
 	}
 
 	q.signal(members[1], syscall.SIGSTOP)
 	q.until("the member that hangs is started again", func() bool { return restarts(members[1]) == "1" })
-	q.ready()
+	q.awaitReady()
 }

@@ -26,7 +26,7 @@ type quorum struct {
 	namespace string
 	home      string          // the user's folder, with kustomization.yaml and a copy of the manifests
 	base      string          // the folder of deploy/ that kustomization.yaml names
-	disks     map[string]disk // the latest of each member
+	disks     map[string]disk // each member's latest volume
 }
 
 type disk struct {
@@ -76,12 +76,13 @@ spec:
 func deploy(t *testing.T, patches string, with ...string) *quorum {
 	t.Helper()
 	q := prepare(t)
-	q.provide(with...)
+	q.addVolumes(with...)
 	q.apply(former, patches)
 	return q
 }
 
-// prepare creates a namespace that is named after the test, the Secret, and the user's folder.
+// prepare creates a namespace, the Secret, and the user's folder. The namespace is named after the test, so it limits
+// the length of a test's name, and ./cluster depends on the name of TestUpgrade.
 func prepare(t *testing.T) *quorum {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -93,7 +94,7 @@ func prepare(t *testing.T) *quorum {
 	q.kubectl("create", "namespace", q.namespace)
 	peer.EndWith(t, func() error {
 		if t.Failed() {
-			q.Logf("%s", q.tell())
+			q.Logf("%s", q.diagnostics())
 		}
 		_, err := kubectl("", "delete", "namespace", q.namespace, "--wait=false")
 		return err
@@ -105,8 +106,8 @@ func prepare(t *testing.T) *quorum {
 // members are the pods of a quorum.
 var members = []string{"hquorum-0", "hquorum-1", "hquorum-2"}
 
-// provide adds an empty volume, a small in-memory file system, for the next claim of each member.
-func (q *quorum) provide(members ...string) {
+// addVolumes adds an empty volume, a small in-memory file system, for the next claim of each member.
+func (q *quorum) addVolumes(members ...string) {
 	q.Helper()
 	for _, member := range members {
 		dir, err := os.MkdirTemp(folder, "volume-")
@@ -133,8 +134,8 @@ func (q *quorum) apply(version, patches string) {
 	q.kubectl("apply", "--kustomize", q.home)
 }
 
-// ready waits until all expected members are ready and run the version that was applied last.
-func (q *quorum) ready() {
+// awaitReady waits until all expected members are ready and run the version that was applied last.
+func (q *quorum) awaitReady() {
 	q.Helper()
 	q.kubectl("rollout", "status", "statefulset/hquorum", "--timeout=5m")
 }
@@ -162,8 +163,8 @@ func (q *quorum) hquorum(member string, args ...string) (string, error) {
 	return kubectl("", append([]string{"--namespace", q.namespace, "exec", member, "--", "hquorum"}, args...)...)
 }
 
-// of returns a field of a pod.
-func (q *quorum) of(pod, field string) string {
+// podField returns a field of a pod.
+func (q *quorum) podField(pod, field string) string {
 	q.Helper()
 	return q.kubectl("get", "pod", pod, "--output=jsonpath={"+field+"}")
 }
@@ -171,17 +172,17 @@ func (q *quorum) of(pod, field string) string {
 func kubectl(input string, args ...string) (string, error) {
 	command := exec.Command("kubectl", args...)
 	command.Stdin = strings.NewReader(input)
-	var said strings.Builder
-	command.Stderr = &said
+	var stderr strings.Builder
+	command.Stderr = &stderr
 	out, err := command.Output()
 	if err != nil {
-		return string(out), fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, said.String())
+		return string(out), fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, stderr.String())
 	}
 	return strings.TrimSpace(string(out)), nil
 }
 
-// tell returns the pods, events and logs that help to explain a failure.
-func (q *quorum) tell() string {
+// diagnostics returns the pods, events and logs that help to explain a failure.
+func (q *quorum) diagnostics() string {
 	var all strings.Builder
 	for _, args := range [][]string{
 		{"get", "pods", "--output=wide"}, {"get", "events", "--sort-by=.lastTimestamp"},
@@ -194,20 +195,20 @@ func (q *quorum) tell() string {
 	return all.String()
 }
 
-// until waits up to five minutes for ask to return true.
-func (q *quorum) until(what string, ask func() bool) {
+// until waits up to five minutes for condition to return true.
+func (q *quorum) until(what string, condition func() bool) {
 	q.Helper()
 	poll.Until(q.T, 5*time.Minute, what, func() bool {
-		if ask() {
+		if condition() {
 			return true
 		}
-		time.Sleep(time.Second) // each question starts kubectl, which takes CPU from the cluster
+		time.Sleep(time.Second) // each check starts kubectl, which takes CPU from the cluster
 		return false
 	})
 }
 
-// write starts a client that writes all the time, and waits for its first writes.
-func (q *quorum) write() {
+// startWriter starts a client that writes all the time, and waits for its first writes.
+func (q *quorum) startWriter() {
 	q.Helper()
 	q.create(writer)
 	q.kubectl("wait", "pod/writer", "--for=condition=Ready", "--timeout=5m")
@@ -216,8 +217,8 @@ func (q *quorum) write() {
 
 var written = regexp.MustCompile(`^(\d+) writes, (\S+)$`)
 
-// writes checks that the client still writes, in its original session. It returns its longest wait so far.
-func (q *quorum) writes() (longest time.Duration) {
+// checkWrites checks that the client still writes, in its original session. It returns its longest wait so far.
+func (q *quorum) checkWrites() (longest time.Duration) {
 	q.Helper()
 	before := written.FindStringSubmatch(q.kubectl("logs", "writer", "--tail=1"))
 	q.until("the client writes on", func() bool {

@@ -13,8 +13,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestRestore follows the manual from a scheduled backup to its restore. A truncated snapshot must start no member.
-func TestRestore(t *testing.T) {
+// TestRestoreNeedsAWholeSnapshot follows the manual from a scheduled backup to its restore. A truncated snapshot must
+// start no member.
+func TestRestoreNeedsAWholeSnapshot(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deploy(t, "", members...)
@@ -26,7 +27,7 @@ func TestRestore(t *testing.T) {
 	q.paste(page.Block())
 	restore := page.Block()
 
-	q.provide(members...)
+	q.addVolumes(members...)
 	q.paste("head -c 1500000 last.snap >short.snap")
 	q.wantFailure(strings.Replace(restore, "last.snap", "short.snap", 1), "standard input")
 	replicas := q.kubectl("get", "statefulset/hquorum", "--output=jsonpath={.spec.replicas}")
@@ -34,7 +35,7 @@ func TestRestore(t *testing.T) {
 		t.Fatalf("got %s replicas after a failed restore; want 0", replicas)
 	}
 
-	q.provide(members[0])
+	q.addVolumes(members[0])
 	q.paste(restore)
 	q.wantFilled(members...)
 	q.wantQuorum("3 of 3")
@@ -55,7 +56,7 @@ func TestRestoreToEtcd(t *testing.T) {
 	etcd, err := peer.StartEtcd(t.Context(), peer.EtcdOptions{Addr: "10.0.0.1:12379"})
 	peer.Need(t, err)
 	peer.Own(t, etcd)
-	q.provide(members...)
+	q.addVolumes(members...)
 	q.apply(former, `configMapGenerator: [{name: hquorum-etcd, literals: ["HQUORUM_ETCD_ENDPOINTS=10.0.0.1:12379"]}]`)
 	q.fill()
 	q.backUp()
@@ -75,11 +76,11 @@ func TestFromZooKeeper(t *testing.T) {
 	peer.Own(t, source)
 	q.fillThrough(peer.Client(t, source.Addr(), time.Minute))
 	q.create(admitTests)
-	q.ready()
+	q.awaitReady()
 	q.paste(strings.Replace(q.page("## Coming from ZooKeeper").Code("kubectl"), "ZOOKEEPER", source.Addr(), 1))
 	page := q.page("## Recovery")
 	q.paste(page.Block())
-	q.provide(members...)
+	q.addVolumes(members...)
 	q.paste(page.Block())
 	q.wantFilled(members...)
 }
@@ -93,7 +94,7 @@ func TestTwoVolumesLost(t *testing.T) {
 	q.wantFilled(members[1])
 	for _, lost := range []string{members[0], members[2]} {
 		q.paste("rm -r " + q.disks[lost].dir + "/*")
-		q.provide(lost)
+		q.addVolumes(lost)
 	}
 	q.kubectl("delete", "pod", members[0], members[2], "--now")
 	q.kubectl("wait", "pod/"+members[1], "--for=condition=Ready=false", "--timeout=5m")

@@ -14,7 +14,7 @@ import (
 func deployFive(t *testing.T) *quorum {
 	five := append([]string{"hquorum-3", "hquorum-4"}, members...)
 	names := strings.Join(five, ".hquorum-peers,") + ".hquorum-peers"
-	q := deploy(t, fmt.Sprintf(count+list, 5, names)+"            affinity: null\n", five...)
+	q := deploy(t, fmt.Sprintf(replicasPatch+membersPatch, 5, names)+"            affinity: null\n", five...)
 	q.fill()
 	q.wantQuorum("5 of 5")
 	return q
@@ -33,23 +33,23 @@ func (q *quorum) shrinkToThree() {
 func (q *quorum) wantQuorum(text string) {
 	q.Helper()
 	q.until("`hquorum quorum` to say "+text, func() bool {
-		said, _ := q.hquorum(members[0], "quorum") // it fails while a member is down
-		return strings.Contains(strings.Join(strings.Fields(said), " "), text)
+		out, _ := q.hquorum(members[0], "quorum") // it fails while a member is down
+		return strings.Contains(strings.Join(strings.Fields(out), " "), text)
 	})
 }
 
-// TestShrink goes from five members to three. A client must keep its session.
-func TestShrink(t *testing.T) {
+// TestShrinkKeepsSessions goes from five members to three. A client must keep its session.
+func TestShrinkKeepsSessions(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deployFive(t)
-	q.write()
+	q.startWriter()
 	q.shrinkToThree()
-	q.writes()
+	q.checkWrites()
 }
 
-// TestShrinkSkipped applies smaller sizes without removing the members, and takes the manual's ways out: with a
-// majority from five to three, and without one from three to one. The quorum must then be able to grow again.
+// TestShrinkSkipped reduces the replicas without removing the members first, and follows the manual's steps to recover:
+// with a majority from five to three, and without one from three to one. The quorum must then be able to grow again.
 func TestShrinkSkipped(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
@@ -60,23 +60,23 @@ func TestShrinkSkipped(t *testing.T) {
 	toOne := strings.NewReplacer("hquorum-4", "hquorum-2", "hquorum-3", "hquorum-1").Replace(page.Block())
 
 	q.apply(former, "")
-	q.ready()
+	q.awaitReady()
 	q.wantQuorum("3 of 5")
 	q.wantQuorum("hquorum member remove")
 	q.shrinkToThree()
 
-	q.apply(former, one)
+	q.apply(former, singleMember)
 	q.kubectl("wait", "pod", members[1], members[2], "--for=delete", "--timeout=5m")
 	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=5m")
 	q.apply(former, "")
 	// A return to an earlier revision counts as rolled out before the last pod has been replaced.
 	q.kubectl("wait", "statefulset/hquorum", "--for=jsonpath={.status.updatedReplicas}=3", "--timeout=5m")
-	q.ready()
-	q.edit(former, one)
+	q.awaitReady()
+	q.edit(former, singleMember)
 	q.paste(toOne)
 	q.wantFilled(members[0])
 
-	q.provide(members[1:]...)
+	q.addVolumes(members[1:]...)
 	q.apply(former, "")
 	q.wantFilled(members...)
 }

@@ -35,7 +35,7 @@ spec:
 // connect returns a client of one member, which has caught up with the others. The caller closes it.
 func (q *quorum) connect(member string) *zk.Conn {
 	q.Helper()
-	client := peer.Client(q.T, q.of(member, ".status.podIP")+":2181", 30*time.Second)
+	client := peer.Client(q.T, q.podField(member, ".status.podIP")+":2181", 30*time.Second)
 	q.until("a session at "+member, func() bool {
 		_, err := client.Sync("/")
 		return err == nil
@@ -47,7 +47,7 @@ func (q *quorum) connect(member string) *zk.Conn {
 func (q *quorum) fill() {
 	q.Helper()
 	q.create(admitTests)
-	q.ready()
+	q.awaitReady()
 	client := q.connect(members[0])
 	defer client.Close()
 	q.fillThrough(client)
@@ -66,7 +66,7 @@ func (q *quorum) fillThrough(client *zk.Conn) {
 // wantFilled waits for the quorum, and checks that each of these members has exactly what fill wrote.
 func (q *quorum) wantFilled(members ...string) {
 	q.Helper()
-	q.ready()
+	q.awaitReady()
 	for _, member := range members {
 		client := q.connect(member)
 		names, _, err := client.Children("/kept")

@@ -11,23 +11,23 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestVolumeMissing checks that two members do not form a quorum while the third waits for its
-// volume, and that they say so.
+// TestVolumeMissing checks that two members do not bootstrap a quorum while the third waits for its volume, and that
+// they log the reason.
 func TestVolumeMissing(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deploy(t, "", members[:2]...)
 	q.until("a member says for whom it waits", func() bool {
-		said, _ := kubectl("", "logs", members[0], "--namespace", q.namespace)
-		return strings.Contains(said, "must meet to found the quorum, but "+members[2])
+		out, _ := kubectl("", "logs", members[0], "--namespace", q.namespace)
+		return strings.Contains(out, "must meet to found the quorum, but "+members[2])
 	})
-	if phase := q.of(members[2], ".status.phase"); phase != "Pending" {
+	if phase := q.podField(members[2], ".status.phase"); phase != "Pending" {
 		t.Errorf("%s has no volume and is %s", members[2], phase)
 	}
-	q.provide(members[2])
-	q.ready()
-	q.write()
-	q.writes()
+	q.addVolumes(members[2])
+	q.awaitReady()
+	q.startWriter()
+	q.checkWrites()
 }
 
 // TestVolumeFull fills a member's volume. The member must stop being ready while the others serve,
@@ -36,8 +36,8 @@ func TestVolumeFull(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deploy(t, "", members...)
-	q.ready()
-	q.write()
+	q.awaitReady()
+	q.startWriter()
 	full := members[1]
 	if err := q.disks[full].Fill(); err != nil {
 		t.Fatal(err)
@@ -46,8 +46,8 @@ func TestVolumeFull(t *testing.T) {
 	if err := q.disks[full].Free(); err != nil {
 		t.Fatal(err)
 	}
-	q.ready()
-	q.writes()
+	q.awaitReady()
+	q.checkWrites()
 }
 
 // TestVolumeLost checks that a member whose volume was wiped gets the data from the others.
@@ -55,8 +55,8 @@ func TestVolumeLost(t *testing.T) {
 	suite.In(t, suite.Kubernetes)
 	t.Parallel()
 	q := deploy(t, "", members...)
-	q.ready()
-	q.write()
+	q.awaitReady()
+	q.startWriter()
 	lost := members[2]
 	q.kubectl("scale", "statefulset/hquorum", "--replicas=2")
 	q.kubectl("wait", "pod/"+lost, "--for=delete", "--timeout=5m")
@@ -70,6 +70,6 @@ func TestVolumeLost(t *testing.T) {
 		}
 	}
 	q.kubectl("scale", "statefulset/hquorum", "--replicas=3")
-	q.ready()
-	q.writes()
+	q.awaitReady()
+	q.checkWrites()
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestArchive checks that the archive is all that a machine without Go needs. A package that is
+// TestArchiveInstallsWithoutGo checks that the archive is all that a machine without Go needs. A package that is
 // installed over it must name the conflicting files, and serve the same data.
-func TestArchive(t *testing.T) {
+func TestArchiveInstallsWithoutGo(t *testing.T) {
 	suite.In(t, suite.Packages)
-	m := fresh(t)
-	folder, name := made(t, former)
+	m := newMachine(t)
+	folder, name := buildDist(t, former)
 	m.run("cd " + folder + " && sha256sum --check SHA256SUMS && ! command -v go && tar --extract --gzip --directory=/root --file=" + name + ".tar.gz")
 	m.run("cd /root/" + name + ` &&
 		install -m 755 hquorum /usr/local/bin/ &&
@@ -27,18 +27,18 @@ func TestArchive(t *testing.T) {
 	m.run("systemctl daemon-reload && systemctl enable --now hquorum")
 	client := peer.Client(t, m.listen, 10*time.Second)
 	create(t, client, "/kept", 0)
-	has(t, client, "/kept")
+	checkZnode(t, client, "/kept")
 
-	said := m.install(apt.install+" --option=Dpkg::Options::=--force-confold", apt.kind, latest)
+	out := m.install(apt.install+" --option=Dpkg::Options::=--force-confold", apt.kind, latest)
 	for _, own := range []string{"/usr/local/bin/hquorum", "/etc/systemd/system/hquorum.service"} {
-		if !strings.Contains(said, own+" is used") {
-			t.Errorf("nothing of %s in %s", own, said)
+		if !strings.Contains(out, own+" is used") {
+			t.Errorf("nothing of %s in %s", own, out)
 		}
 		m.run("rm " + own)
 	}
 	m.run("systemctl daemon-reload && systemctl reenable hquorum && systemctl restart hquorum")
-	if program := m.run("readlink /proc/" + m.process() + "/exe"); program != "/usr/bin/hquorum" {
+	if program := m.run("readlink /proc/" + m.pid() + "/exe"); program != "/usr/bin/hquorum" {
 		t.Errorf("%s runs", program)
 	}
-	has(t, client, "/kept")
+	checkZnode(t, client, "/kept")
 }

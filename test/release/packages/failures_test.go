@@ -18,24 +18,24 @@ import (
 // installed returns a machine with the package installed and configured, but not yet started.
 func installed(t *testing.T, options string) *machine {
 	t.Helper()
-	m := fresh(t)
+	m := newMachine(t)
 	m.install(apt.install, apt.kind, former)
 	m.configure(options)
 	return m
 }
 
-// TestKilled checks that systemd restarts a killed server, and that the data survives.
-func TestKilled(t *testing.T) {
+// TestKilledServerIsRestarted checks that systemd restarts a killed server, and that the data survives.
+func TestKilledServerIsRestarted(t *testing.T) {
 	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("systemctl start hquorum")
 	client := peer.Client(t, m.listen, 10*time.Second)
 	create(t, client, "/kept", 0)
-	before := m.process()
+	before := m.pid()
 	m.run("kill -KILL " + before)
-	m.until("systemd has started it again", func() bool { now := m.process(); return now != before && now != "0" })
-	m.healthy()
-	has(t, client, "/kept")
+	m.until("systemd has started it again", func() bool { now := m.pid(); return now != before && now != "0" })
+	m.awaitHealthy()
+	checkZnode(t, client, "/kept")
 }
 
 // TestLogReaderRestarts checks that a server survives the loss of journald, and logs to it again afterwards.
@@ -45,21 +45,21 @@ func TestLogReaderRestarts(t *testing.T) {
 	m.run("systemctl start hquorum")
 	client := peer.Client(t, m.listen, 10*time.Second)
 	create(t, client, "/kept", 0)
-	before := m.process()
+	before := m.pid()
 	m.run("systemctl restart systemd-journald")
 	m.run("systemctl kill --signal=KILL systemd-journald")
 	m.run("systemctl kill --signal=HUP hquorum")
-	has(t, client, "/kept")
-	if now := m.process(); now != before {
+	checkZnode(t, client, "/kept")
+	if now := m.pid(); now != before {
 		t.Errorf("process %s has become %s", before, now)
 	}
 	m.run("systemctl stop hquorum")
-	m.logged(`"message":"stopped"`)
+	m.awaitLogged(`"message":"stopped"`)
 }
 
-// TestReload checks that the same process serves a renewed certificate, and that a broken
+// TestReloadTakesOnlyAValidCertificate checks that the same process serves a renewed certificate, and that a broken
 // certificate fails the reload but not the server.
-func TestReload(t *testing.T) {
+func TestReloadTakesOnlyAValidCertificate(t *testing.T) {
 	suite.In(t, suite.Packages)
 	address := peer.FreeAddress(t)
 	m := installed(t, "listen-tls: "+address+"\ntls-cert-file: /etc/hquorum/server.pem\ntls-client-auth: none\n")
@@ -82,7 +82,7 @@ func TestReload(t *testing.T) {
 	}
 	renew(issue("first"))
 	m.run("systemctl start hquorum")
-	before := m.process()
+	before := m.pid()
 	if name := shown(); name != "first" {
 		t.Errorf("it shows %s", name)
 	}
@@ -94,53 +94,56 @@ func TestReload(t *testing.T) {
 	if out, err := m.debian.Run(t.Context(), "systemctl", "reload", "hquorum"); err == nil {
 		t.Errorf("a broken certificate is well: %s", out)
 	}
-	m.logged("server.pem: ")
-	if name := shown(); name != "second" || m.process() != before {
-		t.Errorf("%s shows %s, and was %s", m.process(), name, before)
+	m.awaitLogged("server.pem: ")
+	if name := shown(); name != "second" || m.pid() != before {
+		t.Errorf("%s shows %s, and was %s", m.pid(), name, before)
 	}
 }
 
-// TestRefusedSettings checks that an upgrade leaves a server running if the new program would not start.
-func TestRefusedSettings(t *testing.T) {
+// TestUpgradeWithBadSettingsKeepsTheOldServer checks that an upgrade leaves a server running if the new program would
+// not start.
+func TestUpgradeWithBadSettingsKeepsTheOldServer(t *testing.T) {
 	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("systemctl start hquorum")
-	before := m.process()
+	before := m.pid()
 	m.run("echo HQUORUM_DRAIN_TIMEOUT=30 >>/etc/hquorum/hquorum.env")
-	folder, name := made(t, latest)
+	folder, name := buildDist(t, latest)
 	upgrade := apt.upgrade + " " + folder + "/" + name + ".deb"
-	if said := m.run("! " + upgrade + " 2>&1"); !strings.Contains(said, "HQUORUM_DRAIN_TIMEOUT") {
-		t.Errorf("the installation said %s; want the reason", said)
+	if out := m.run("! " + upgrade + " 2>&1"); !strings.Contains(out, "HQUORUM_DRAIN_TIMEOUT") {
+		t.Errorf("the installation said %s; want the reason", out)
 	}
-	m.healthy()
-	if now := m.process(); now != before {
+	m.awaitHealthy()
+	if now := m.pid(); now != before {
 		t.Fatalf("process %s has become %s; want the old server", before, now)
 	}
 	m.run("sed -i s/TIMEOUT=30/TIMEOUT=30s/ /etc/hquorum/hquorum.env && " + upgrade)
-	m.until("another process serves", func() bool { now := m.process(); return now != before && now != "0" })
-	m.healthy()
+	m.until("another process serves", func() bool { now := m.pid(); return now != before && now != "0" })
+	m.awaitHealthy()
 }
 
-// TestForeground checks that a second tree does not get the port of a stopped service, and follows the advice.
-func TestForeground(t *testing.T) {
+// TestForegroundServerLeavesTheServiceItsPort checks that a server started by hand with other data refuses the port of
+// the stopped service. It then runs the command that the refusal recommends.
+func TestForegroundServerLeavesTheServiceItsPort(t *testing.T) {
 	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("systemctl start hquorum")
 	client := peer.Client(t, m.listen, 30*time.Second)
 	create(t, client, "/kept", 0)
 	m.run("systemctl stop hquorum")
-	said := strings.Split(m.run("cd /tmp && ! timeout 20 hquorum serve --listen "+m.listen+" 2>&1"), "`")
-	if len(said) != 3 {
-		t.Fatalf("got %q; want a refusal with one command", said)
+	out := strings.Split(m.run("cd /tmp && ! timeout 20 hquorum serve --listen "+m.listen+" 2>&1"), "`")
+	if len(out) != 3 {
+		t.Fatalf("got %q; want a refusal with one command", out)
 	}
-	m.run(said[1] + " </dev/null >/tmp/log 2>&1 &")
-	m.healthy()
-	has(t, client, "/kept")
+	m.run(out[1] + " </dev/null >/tmp/log 2>&1 &")
+	m.awaitHealthy()
+	checkZnode(t, client, "/kept")
 	m.run("grep 'starting hquorum' /tmp/log")
 }
 
-// TestFullDisk checks that a server reports a full disk, and has every acknowledged write once there is space again.
-func TestFullDisk(t *testing.T) {
+// TestFullDiskLosesNoAcknowledgedWrite checks that a server reports a full disk, and has every acknowledged write once
+// there is space again.
+func TestFullDiskLosesNoAcknowledgedWrite(t *testing.T) {
 	suite.In(t, suite.Packages)
 	m := installed(t, "")
 	m.run("mkdir --parents /var/lib/hquorum && mount -t tmpfs -o size=200m,mode=700 tmpfs /var/lib/hquorum")
@@ -154,9 +157,9 @@ func TestFullDisk(t *testing.T) {
 			break
 		}
 	}
-	m.logged("free at least")
+	m.awaitLogged("free at least")
 	m.run("rm /var/lib/hquorum/filler")
-	m.healthy()
+	m.awaitHealthy()
 	for n := range confirmed {
 		if data, _, err := client.Get(fmt.Sprintf("/n%d", n)); err != nil || len(data) != 100_000 {
 			t.Fatalf("/n%d has %d bytes, %v", n, len(data), err)

@@ -21,16 +21,16 @@ var (
 	rpm = manager{"rpm", "rpm --install --nodeps", "rpm --upgrade --nodeps", "rpm --erase hquorum"}
 )
 
-// TestLifecycle installs a package, starts it by hand, upgrades it while clients are connected, and
+// TestDataSurvivesUpgradeAndRemoval installs a package, starts it by hand, upgrades it while clients are connected, and
 // removes it. The data must stay.
-func TestLifecycle(t *testing.T) {
+func TestDataSurvivesUpgradeAndRemoval(t *testing.T) {
 	suite.In(t, suite.Packages)
 	for _, by := range []manager{apt, rpm} {
 		t.Run(by.kind, func(t *testing.T) {
-			m := fresh(t)
-			said := m.install(by.install, by.kind, former)
-			if !strings.Contains(said, "/etc/hquorum/hquorum.yaml") {
-				t.Errorf("it does not say what to do next: %s", said)
+			m := newMachine(t)
+			out := m.install(by.install, by.kind, former)
+			if !strings.Contains(out, "/etc/hquorum/hquorum.yaml") {
+				t.Errorf("it does not say what to do next: %s", out)
 			}
 			if state := m.run("systemctl is-active hquorum; systemctl is-enabled hquorum; id --name --user hquorum"); state != "inactive\ndisabled\nhquorum" {
 				t.Errorf("nobody has configured it, and it is %s", state)
@@ -42,18 +42,20 @@ func TestLifecycle(t *testing.T) {
 			client := peer.Client(t, m.listen, 30*time.Second)
 			create(t, client, "/kept", 0)
 			create(t, client, "/session", zk.FlagEphemeral)
-			before := m.process()
+			before := m.pid()
 			m.install(by.upgrade, by.kind, latest)
-			m.until("another process serves", func() bool { now := m.process(); return now != before && now != "0" })
-			m.healthy()
-			if said := m.run("readlink /proc/" + m.process() + "/exe; hquorum version"); !strings.HasPrefix(said, "/usr/bin/hquorum\nhquorum "+version.Number+" ") || !strings.HasSuffix(said, " "+latest) {
-				t.Errorf("it runs %s", said)
+			m.until("another process serves", func() bool { now := m.pid(); return now != before && now != "0" })
+			m.awaitHealthy()
+			running := m.run("readlink /proc/" + m.pid() + "/exe; hquorum version")
+			if !strings.HasPrefix(running, "/usr/bin/hquorum\nhquorum "+version.Number+" ") ||
+				!strings.HasSuffix(running, " "+latest) {
+				t.Errorf("it runs %s", running)
 			}
-			has(t, client, "/kept")
-			has(t, client, "/session")
+			checkZnode(t, client, "/kept")
+			checkZnode(t, client, "/session")
 
-			if said = m.run(by.remove); !strings.Contains(said, "/var/lib/hquorum") {
-				t.Errorf("it does not say where the data is: %s", said)
+			if out = m.run(by.remove); !strings.Contains(out, "/var/lib/hquorum") {
+				t.Errorf("it does not say where the data is: %s", out)
 			}
 			if left := m.run("pidof hquorum || echo none; systemctl is-enabled hquorum 2>/dev/null || echo no"); left != "none\nno" {
 				t.Errorf("removed, and there is still %s", left)
@@ -61,7 +63,7 @@ func TestLifecycle(t *testing.T) {
 			m.install(by.install, by.kind, latest)
 			m.configure("require-data: true\n")
 			m.run("systemctl start hquorum")
-			has(t, client, "/kept")
+			checkZnode(t, client, "/kept")
 		})
 	}
 }
@@ -73,8 +75,8 @@ func create(t *testing.T, client *zk.Conn, path string, flags int32) {
 	}
 }
 
-// has checks that a znode is as it was created.
-func has(t *testing.T, client *zk.Conn, path string) {
+// checkZnode checks that a znode is as it was created.
+func checkZnode(t *testing.T, client *zk.Conn, path string) {
 	t.Helper()
 	if data, _, err := client.Get(path); err != nil || string(data) != "mine" {
 		t.Errorf("%s: %q, %v", path, data, err)

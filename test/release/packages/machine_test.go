@@ -33,8 +33,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// made returns a commit's folder, and the prefix of its file names. It builds the files if they do not exist yet.
-func made(t *testing.T, commit string) (folder, name string) {
+// buildDist returns a commit's folder, and the prefix of its file names. It builds the files if they do not exist yet.
+func buildDist(t *testing.T, commit string) (folder, name string) {
 	t.Helper()
 	name = "hquorum-" + version.Number + "-linux-" + runtime.GOARCH
 	if _, err := os.Stat(filepath.Join(dist, commit, "SHA256SUMS")); err != nil {
@@ -54,7 +54,7 @@ type machine struct {
 	listen, admin string
 }
 
-func fresh(t *testing.T) *machine {
+func newMachine(t *testing.T) *machine {
 	t.Helper()
 	peer.NeedsContainers(t)
 	debian, err := peer.StartDebian(t.Context(), dist, func(line string) { t.Log(line) })
@@ -75,7 +75,7 @@ func fresh(t *testing.T) *machine {
 // install runs a package manager's command to install, or upgrade to, the package of a commit.
 func (m *machine) install(command, kind, commit string) string {
 	m.Helper()
-	folder, name := made(m.T, commit)
+	folder, name := buildDist(m.T, commit)
 	return m.run(command + " " + folder + "/" + name + "." + kind)
 }
 
@@ -97,14 +97,14 @@ func (m *machine) configure(more string) {
 	m.run("printf '" + more + "' >>/etc/hquorum/hquorum.yaml")
 }
 
-// until waits up to a minute for ask to return true.
-func (m *machine) until(what string, ask func() bool) {
+// until waits up to a minute for condition to return true.
+func (m *machine) until(what string, condition func() bool) {
 	m.Helper()
-	poll.Until(m.T, time.Minute, what, ask)
+	poll.Until(m.T, time.Minute, what, condition)
 }
 
-// healthy waits until the server says that it serves.
-func (m *machine) healthy() {
+// awaitHealthy waits until `hquorum health` succeeds.
+func (m *machine) awaitHealthy() {
 	m.Helper()
 	m.until("hquorum health says ok", func() bool {
 		_, err := m.debian.Run(m.Context(), "hquorum", "health", "--admin", "http://"+m.admin)
@@ -112,14 +112,14 @@ func (m *machine) healthy() {
 	})
 }
 
-// process returns the server's process id according to systemd.
-func (m *machine) process() string {
+// pid returns the server's process id according to systemd.
+func (m *machine) pid() string {
 	m.Helper()
 	return m.run("systemctl show --value --property=MainPID hquorum")
 }
 
-// logged waits until the unit's journal contains text.
-func (m *machine) logged(text string) {
+// awaitLogged waits until the unit's journal contains text.
+func (m *machine) awaitLogged(text string) {
 	m.Helper()
 	m.until("the journal has "+text, func() bool {
 		return strings.Contains(m.run("journalctl --unit=hquorum --no-pager --output=cat"), text)

@@ -18,7 +18,7 @@ import (
 // a client puts rows. Like a script, it answers no questions.
 func TestUpgradeUnderHBase(t *testing.T) {
 	suite.In(t, suite.Packages)
-	ctx, say := t.Context(), func(line string) { t.Log(line) }
+	ctx, progress := t.Context(), func(line string) { t.Log(line) }
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -26,14 +26,14 @@ func TestUpgradeUnderHBase(t *testing.T) {
 		}
 	}
 	peer.NeedsContainers(t)
-	released, err := peer.ReleasedPackages(ctx, peer.LastRelease, say)
+	released, err := peer.ReleasedPackages(ctx, peer.LastRelease, progress)
 	must(err)
 	must(os.CopyFS(filepath.Join(dist, "released"), os.DirFS(released)))
-	folder, name := made(t, latest)
+	folder, name := buildDist(t, latest)
 	oldPackage, newPackage := "/shared/released/*.deb", folder+"/"+name+".deb"
 
 	members, quorum := installThree(t, oldPackage)
-	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{Version: peer.HBase26, Quorum: quorum, Progress: say})
+	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{Version: peer.HBase26, Quorum: quorum, Progress: progress})
 	must(err)
 	peer.EndWith(t, hbase.KillAll)
 	client, err := hbase.Driver(ctx)
@@ -61,7 +61,7 @@ func TestUpgradeUnderHBase(t *testing.T) {
 // installThree starts a quorum of three from a package, and returns it with its connection string.
 func installThree(t *testing.T, file string) ([]*machine, string) {
 	t.Helper()
-	members := []*machine{fresh(t), fresh(t), fresh(t)}
+	members := []*machine{newMachine(t), newMachine(t), newMachine(t)}
 	list := peer.OtherPorts(t, "zk0=127.0.0.1:0, zk1=127.0.0.1:0, zk2=127.0.0.1:0")
 	var addresses []string
 	for i, m := range members {
@@ -73,7 +73,7 @@ func installThree(t *testing.T, file string) ([]*machine, string) {
 		addresses = append(addresses, m.listen)
 	}
 	for _, m := range members {
-		m.healthy()
+		m.awaitHealthy()
 	}
 	return members, strings.Join(addresses, ",")
 }
@@ -86,20 +86,20 @@ func roll(t *testing.T, members []*machine, file, release string) {
 	quorum := page.Code("hquorum quorum")
 	page.Says("and the leader last")
 	leader := slices.IndexFunc(members, func(m *machine) bool {
-		said, err := peer.FourLetters(m.listen, "srvr")
-		return err == nil && strings.Contains(said, "Mode: leader")
+		out, err := peer.FourLetters(m.listen, "srvr")
+		return err == nil && strings.Contains(out, "Mode: leader")
 	})
 	if leader < 0 {
 		t.Fatal("no member leads")
 	}
 	page.Says("Install the new package there")
 	for _, m := range slices.Concat(members[leader+1:], members[:leader+1]) {
-		settings, before := m.run("cat /etc/hquorum/hquorum.*"), m.process()
+		settings, before := m.run("cat /etc/hquorum/hquorum.*"), m.pid()
 		m.run(apt.upgrade + " " + file)
-		m.until("another process serves", func() bool { now := m.process(); return now != before && now != "0" })
+		m.until("another process serves", func() bool { now := m.pid(); return now != before && now != "0" })
 		m.until("no member is down", func() bool {
-			said, err := m.debian.Run(m.Context(), "sh", "-c", quorum)
-			return err == nil && strings.Contains(said, "3 of 3")
+			out, err := m.debian.Run(m.Context(), "sh", "-c", quorum)
+			return err == nil && strings.Contains(out, "3 of 3")
 		})
 		if now := m.run("cat /etc/hquorum/hquorum.*"); now != settings {
 			t.Errorf("the settings have changed to %s", now)

@@ -34,8 +34,8 @@ import (
 
 const (
 	year = 365 * 24 * time.Hour
-	// long is the timeout of the sessions that tests resume from the recorded data.
-	long = 10 * time.Minute
+	// longTimeout is the timeout of the sessions that tests resume from the recorded data.
+	longTimeout = 10 * time.Minute
 )
 
 func main() {
@@ -108,7 +108,7 @@ func recordOne(ctx context.Context, dir, out string, want *former.Expected) (err
 	return pack(ctx, out, server.DataDir(), ".")
 }
 
-// fill adds znodes and sessions of every kind, notes the whole tree in want, and saves the snapshot.
+// fill adds znodes and sessions of every kind, records the whole tree in want, and saves the snapshot.
 func fill(ctx context.Context, server *peer.Hquorum, out string, want *former.Expected) error {
 	sessions, err := useClients(server.Addr())
 	if err != nil {
@@ -126,7 +126,7 @@ func fill(ctx context.Context, server *peer.Hquorum, out string, want *former.Ex
 		return err
 	}
 	for range 2 { // the first write after a snapshot waits for etcd
-		late, err := former.Connect(server.Addr(), former.Session{Timeout: int32(long.Milliseconds())}, 0)
+		late, err := former.Connect(server.Addr(), former.Session{Timeout: int32(longTimeout.Milliseconds())}, 0)
 		if err != nil {
 			return err
 		}
@@ -147,8 +147,8 @@ func pack(ctx context.Context, out, dir string, folders ...string) error {
 }
 
 func command(ctx context.Context, program string, args ...string) error {
-	if said, err := exec.CommandContext(ctx, program, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s %q: %w: %s", program, args, err, said)
+	if out, err := exec.CommandContext(ctx, program, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %q: %w: %s", program, args, err, out)
 	}
 	return nil
 }
@@ -202,7 +202,8 @@ func goCluster(
 // useHBase starts a real HBase, which writes its znodes. Its servers keep running.
 func useHBase(ctx context.Context, quorum, dir string) (*peer.HBase, error) {
 	cluster, err := peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: peer.HBase26, Quorum: quorum, Masters: 2, RegionServers: 2, SessionTimeout: long, Dir: dir, Progress: progress,
+		Version: peer.HBase26, Quorum: quorum, Masters: 2, RegionServers: 2, SessionTimeout: longTimeout,
+		Dir: dir, Progress: progress,
 	})
 	if err != nil {
 		return nil, err
@@ -227,7 +228,7 @@ func useHBase(ctx context.Context, quorum, dir string) (*peer.HBase, error) {
 func useClients(quorum string) (alive []former.Session, err error) {
 	open := []wire.ACL{{Perms: wire.PermAll, Scheme: "world", ID: "anyone"}}
 	own := []wire.ACL{{Perms: wire.PermAll, Scheme: "auth"}}
-	lock, err := former.Connect(quorum, former.Session{Timeout: int32(long.Milliseconds())}, 0)
+	lock, err := former.Connect(quorum, former.Session{Timeout: int32(longTimeout.Milliseconds())}, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +277,7 @@ func useClients(quorum string) (alive []former.Session, err error) {
 		}
 		lock.Session.Ephemerals = append(lock.Session.Ephemerals, made.Path)
 	}
-	idle, err := former.Connect(quorum, former.Session{Timeout: int32(long.Milliseconds())}, 0)
+	idle, err := former.Connect(quorum, former.Session{Timeout: int32(longTimeout.Milliseconds())}, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -19,8 +19,8 @@ import (
 // start moves the history's files to abandoned.1. It returns the zxid of the write.
 func loseWrite(ctx context.Context, dir string) (zxid int64, err error) {
 	data, backup := filepath.Join(dir, "data"), filepath.Join(dir, "backup")
-	if said, err := exec.CommandContext(ctx, "cp", "-a", data, backup).CombinedOutput(); err != nil {
-		return 0, fmt.Errorf("cp: %w: %s", err, said)
+	if out, err := exec.CommandContext(ctx, "cp", "-a", data, backup).CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("cp: %w: %s", err, out)
 	}
 	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{Dir: dir, Progress: progress})
 	if err != nil {
@@ -32,8 +32,8 @@ func loseWrite(ctx context.Context, dir string) (zxid int64, err error) {
 	}
 	restore := exec.CommandContext(ctx, "sh", "-c", "mv data/history backup && rm -r data && mv backup data")
 	restore.Dir = dir
-	if said, err := restore.CombinedOutput(); err != nil {
-		return 0, fmt.Errorf("restoring: %w: %s", err, said)
+	if out, err := restore.CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("restoring: %w: %s", err, out)
 	}
 	return zxid, nil
 }

@@ -107,7 +107,7 @@ func inPlaceOf(s *peer.Hquorum) (options hquorum.Options) {
 
 // writeThrough opens a session at one server, and creates parent with ten ephemeral children.
 func writeThrough(server, parent string) (former.Session, error) {
-	c, err := former.Connect(server, former.Session{Timeout: int32(long.Milliseconds())}, 0)
+	c, err := former.Connect(server, former.Session{Timeout: int32(longTimeout.Milliseconds())}, 0)
 	if err != nil {
 		return former.Session{}, err
 	}

@@ -32,7 +32,7 @@ func main() {
 		}
 	}
 	var longest time.Duration
-	last, told := time.Now(), time.Now()
+	last, lastReport := time.Now(), time.Now()
 	for writes := 1; ; {
 		_, err := session.Set(node, []byte(strconv.Itoa(writes)), -1)
 		if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrSessionExpired) {
@@ -43,8 +43,8 @@ func main() {
 			last = time.Now()
 			writes++
 		}
-		if time.Since(told) >= time.Second {
-			told = time.Now()
+		if time.Since(lastReport) >= time.Second {
+			lastReport = time.Now()
 			fmt.Printf("%d writes, %s\n", writes, max(longest, time.Since(last)))
 		}
 		time.Sleep(10 * time.Millisecond)
