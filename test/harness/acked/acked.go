@@ -1,5 +1,5 @@
-// Package acked lets clients write while a test breaks their quorum, and checks what they were told: no acknowledged
-// write is lost, none is applied twice, by halves or out of order, zxids rise, and sessions live.
+// Package acked runs writing clients while a test breaks their quorum, and then checks the responses that they got: no
+// acknowledged write is lost, none is applied twice, partially or out of order, zxids increase, and sessions survive.
 package acked
 
 import (
@@ -21,10 +21,10 @@ import (
 
 const (
 	sessionTimeout = 30 * time.Second // long enough for a kill and a restart
-	patience       = 2 * time.Minute
+	waitLimit      = 2 * time.Minute
 )
 
-var everybody = zk.WorldACL(zk.PermAll)
+var openACL = zk.WorldACL(zk.PermAll)
 
 // Load is a group of writing clients.
 type Load struct {
@@ -42,19 +42,19 @@ type Load struct {
 type Writer struct {
 	Root string
 
-	conn    *zk.Conn
-	servers *rotation
-	session int64
-	writes  atomic.Int64 // that were acknowledged
-	pause   atomic.Int64 // the longest time between two of them
-	unsure  bool         // the last request got no answer
-	created sync.Map     // the data of the acknowledged znodes, by their paths
-	counter int          // the last acknowledged value
-	stat    zk.Stat      // of the counter at that value
-	tries   int32        // writes of the counter since then
+	conn           *zk.Conn
+	servers        *rotation
+	session        int64
+	writes         atomic.Int64 // how many writes were acknowledged
+	longestPause   atomic.Int64 // the longest time between two acknowledged writes
+	outcomeUnknown bool         // the last request got no answer
+	created        sync.Map     // the data of the acknowledged znodes, by their paths
+	counter        int          // the last acknowledged value
+	stat           zk.Stat      // the counter's stat at that value
+	tries          int32        // attempts to write the counter since then
 }
 
-// Start starts n writers. Each knows all addresses, and begins with the next one.
+// Start starts n writers. Each has all addresses, and connects first to the one after the previous writer's.
 func Start(t testing.TB, n int, addresses ...string) *Load {
 	t.Helper()
 	return start(t, n, 1, addresses)
@@ -76,7 +76,7 @@ func start(t testing.TB, n, step int, addresses []string) *Load {
 		t.Cleanup(conn.Close)
 		w := &Writer{Root: fmt.Sprint(l.Parent, "/w", i), conn: conn, servers: servers}
 		create := func(path string, flags int32) {
-			_, err := w.conn.Create(path, nil, flags, everybody)
+			_, err := w.conn.Create(path, nil, flags, openACL)
 			if err != nil {
 				t.Fatalf("create %s: %v", path, err)
 			}
@@ -105,7 +105,7 @@ func (l *Load) Await(n int64) {
 		goals[w] = w.writes.Load() + n/int64(len(l.Writers)) + 2 // one may be under way
 	}
 	for w, goal := range goals {
-		poll.Until(l.t, patience, "the writes of "+w.Root, func() bool { return w.writes.Load() >= goal })
+		poll.Until(l.t, waitLimit, "the writes of "+w.Root, func() bool { return w.writes.Load() >= goal })
 	}
 }
 
@@ -114,7 +114,7 @@ func (l *Load) Pause() (longest time.Duration) {
 	l.t.Helper()
 	l.Await(0)
 	for _, w := range l.Writers {
-		longest = max(longest, time.Duration(w.pause.Swap(0)))
+		longest = max(longest, time.Duration(w.longestPause.Swap(0)))
 	}
 	return longest
 }
@@ -132,10 +132,10 @@ func (l *Load) Stop() {
 func (l *Load) run(w *Writer, step int) {
 	for i, last := 1, time.Now(); !l.stopped.Load(); i += step {
 		err := w.write(i)
-		w.unsure = err != nil
+		w.outcomeUnknown = err != nil
 		switch {
 		case err == nil:
-			w.pause.Store(max(w.pause.Load(), int64(time.Since(last))))
+			w.longestPause.Store(max(w.longestPause.Load(), int64(time.Since(last))))
 			last = time.Now()
 			w.writes.Add(1)
 			l.Acknowledged.Add(1)
@@ -149,7 +149,7 @@ func (l *Load) run(w *Writer, step int) {
 }
 
 func (w *Writer) write(i int) error {
-	if w.unsure {
+	if w.outcomeUnknown {
 		if err := w.checkCounter(w.conn); err != nil {
 			return err
 		}
@@ -162,20 +162,20 @@ func (w *Writer) write(i int) error {
 		if err != nil {
 			return err
 		}
-		return w.counted(i, stat)
+		return w.recordCounter(i, stat)
 	case 2:
 		w.tries++
 		answers, err := w.conn.Multi(
-			&zk.CreateRequest{Path: w.Root + "/m" + number, Data: []byte(data), Acl: everybody},
+			&zk.CreateRequest{Path: w.Root + "/m" + number, Data: []byte(data), Acl: openACL},
 			&zk.SetDataRequest{Path: w.Root + "/counter", Data: []byte(number), Version: -1})
 		if err != nil {
 			return err
 		}
 		w.created.Store(w.Root+"/m"+number, data)
-		return w.counted(i, answers[1].Stat)
+		return w.recordCounter(i, answers[1].Stat)
 	default:
 		data += strings.Repeat("\x00", 7*i%2999) // records of many lengths, which end like unused space
-		path, err := w.conn.Create(w.Root+"/"+number+"-", []byte(data), zk.FlagSequence, everybody)
+		path, err := w.conn.Create(w.Root+"/"+number+"-", []byte(data), zk.FlagSequence, openACL)
 		if err == nil {
 			w.created.Store(path, data)
 		}
@@ -183,8 +183,8 @@ func (w *Writer) write(i int) error {
 	}
 }
 
-// counted checks and notes the answer to a write of the counter.
-func (w *Writer) counted(value int, got *zk.Stat) error {
+// recordCounter checks and records the response to a write of the counter.
+func (w *Writer) recordCounter(value int, got *zk.Stat) error {
 	if got.Mzxid <= w.stat.Mzxid || got.Version <= w.stat.Version || got.Version > w.stat.Version+w.tries {
 		return fmt.Errorf("got zxid %#x and version %d; want a zxid above %#x, and a version from %d to %d",
 			got.Mzxid, got.Version, w.stat.Mzxid, w.stat.Version+1, w.stat.Version+w.tries)
@@ -193,8 +193,8 @@ func (w *Writer) counted(value int, got *zk.Stat) error {
 	return nil
 }
 
-// rotation is a zk.HostProvider that tries the addresses in order. The usual one shuffles them, and rests for a second
-// after each round, which would hide how long a quorum has paused.
+// rotation is a zk.HostProvider that tries the addresses in order. The default provider shuffles them, and sleeps for a
+// second after each round, which would hide how long a quorum has paused.
 type rotation struct {
 	addresses      []string
 	next, attempts int

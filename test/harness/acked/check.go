@@ -16,19 +16,19 @@ import (
 // CheckNames checks that a server has every znode that was acknowledged so far, once and in order. The writers go on.
 func (l *Load) CheckNames(address string) {
 	l.t.Helper()
-	l.each(address, (*Writer).checkNames)
+	l.checkEach(address, (*Writer).checkNames)
 }
 
-// Check stops the writers, and compares all that they were told with what a server has.
+// Check stops the writers, and compares all their acknowledged writes with the data on a server.
 func (l *Load) Check(address string) {
 	l.t.Helper()
 	l.Stop()
-	l.each(address, func(w *Writer, reader *zk.Conn) error {
+	l.checkEach(address, func(w *Writer, reader *zk.Conn) error {
 		return errors.Join(w.checkNames(reader), w.checkData(reader), w.checkSession(reader))
 	})
 }
 
-func (l *Load) each(address string, check func(*Writer, *zk.Conn) error) {
+func (l *Load) checkEach(address string, check func(*Writer, *zk.Conn) error) {
 	l.t.Helper()
 	reader := peer.Client(l.t, address, sessionTimeout)
 	defer reader.Close()

@@ -60,7 +60,7 @@ type packet struct {
 
 // connect routes what m sends to the other machines through a new device.
 func (r *router) connect(m *Machine, all []*Machine) error {
-	err := m.inside(func() error {
+	err := m.inNamespace(func() error {
 		device, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return fmt.Errorf("a delay needs /dev/net/tun: %w", err)

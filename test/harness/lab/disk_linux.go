@@ -22,12 +22,12 @@ import (
 // Disk delays the fsync and fdatasync calls of programs, with seccomp_unotify(2). Their other system calls run at
 // full speed.
 type Disk struct {
-	Enter   []string     // a prefix that makes a command use this disk
-	least   atomic.Int64 // the shortest delay of a sync
-	spread  atomic.Int64 // the most that chance adds to it
-	Stalled atomic.Bool  // no sync returns
-	LogOnly atomic.Bool  // only the syncs of a write-ahead log wait
-	Delayed atomic.Int64 // how many syncs had to wait
+	Enter    []string     // a prefix that makes a command use this disk
+	minDelay atomic.Int64 // the shortest delay of a sync
+	jitter   atomic.Int64 // the longest random delay that is added to it
+	Stalled  atomic.Bool  // no sync returns
+	LogOnly  atomic.Bool  // only the syncs of a write-ahead log wait
+	Delayed  atomic.Int64 // how many syncs had to wait
 	// DatabaseOnly means that only the syncs of etcd's database wait. etcd holds all its locks meanwhile.
 	DatabaseOnly atomic.Bool
 
@@ -60,17 +60,17 @@ func NewDisk(socket string, journal bool) (*Disk, error) {
 		return nil, err
 	}
 	d.serving.Go(d.accept)
-	said, err := (&Machine{Enter: d.Enter}).Command("true").CombinedOutput()
+	out, err := (&Machine{Enter: d.Enter}).Command("true").CombinedOutput()
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w: %s", errors.ErrUnsupported, err, said), d.Close())
+		return nil, errors.Join(fmt.Errorf("%w: %w: %s", errors.ErrUnsupported, err, out), d.Close())
 	}
 	return d, nil
 }
 
 // Slow makes each sync take between least and most.
 func (d *Disk) Slow(least, most time.Duration) {
-	d.least.Store(int64(least))
-	d.spread.Store(int64(most - least))
+	d.minDelay.Store(int64(least))
+	d.jitter.Store(int64(most - least))
 }
 
 // Heal makes the disk fast, also for the syncs that are waiting.
@@ -167,7 +167,7 @@ func (c systemCall) path() string {
 
 func (d *Disk) wait() {
 	heals := d.heals.Load()
-	delay := time.Duration(d.least.Load() + rand.N(d.spread.Load()+1))
+	delay := time.Duration(d.minDelay.Load() + rand.N(d.jitter.Load()+1))
 	if delay == 0 && !d.Stalled.Load() {
 		return
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// Lab is a switch that connects this process's machine with the others.
+// Lab is a network switch that connects the host, where this process runs, with the lab's machines.
 type Lab struct {
 	// IP is the address of this process's machine.
 	IP string
@@ -66,7 +66,7 @@ func New() (*Lab, error) {
 	return l, nil
 }
 
-// For returns a Lab that is closed when t has ended. It ends t if this machine allows none.
+// For returns a Lab that is closed when t has ended. If the host cannot create one, it ends t with suite.Lacks.
 func For(t testing.TB) *Lab {
 	t.Helper()
 	l, err := New()
@@ -135,24 +135,24 @@ func (m *Machine) Command(words ...string) *exec.Cmd {
 	return exec.Command(words[0], words[1:]...)
 }
 
-func (m *Machine) feed(script string, words ...string) error {
+func (m *Machine) runWithInput(script string, words ...string) error {
 	cmd := m.Command(words...)
 	cmd.Stdin = strings.NewReader(script + "\n")
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s %q: %w: %s", words[0], script, err, said)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %q: %w: %s", words[0], script, err, out)
 	}
 	return nil
 }
 
 func (m *Machine) ip(commands ...string) error {
-	return m.feed(strings.Join(commands, "\n"), "ip", "-batch", "-")
+	return m.runWithInput(strings.Join(commands, "\n"), "ip", "-batch", "-")
 }
 
 // Filter replaces the machine's firewall with one nftables rule for each direction. An empty rule lets all pass.
 func (m *Machine) Filter(input, output string) error {
 	const chain = "chain %[1]s { type filter hook %[1]s priority 0\n%[2]s\n}\n"
 	chains := fmt.Sprintf(chain, "input", input) + fmt.Sprintf(chain, "output", output)
-	return m.feed("flush ruleset\ntable inet lab {\n"+chains+"}", "nft", "-f", "-")
+	return m.runWithInput("flush ruleset\ntable inet lab {\n"+chains+"}", "nft", "-f", "-")
 }
 
 // Vanish makes the machine drop all IP packets from and to the network.
@@ -168,7 +168,7 @@ func (m *Machine) Unplug() error {
 
 // Listen listens for TCP on the machine. The address must have an IP address.
 func (m *Machine) Listen(address string) (listener net.Listener, err error) {
-	err = m.inside(func() (err error) {
+	err = m.inNamespace(func() (err error) {
 		listener, err = net.Listen("tcp", address)
 		return err
 	})
@@ -177,7 +177,7 @@ func (m *Machine) Listen(address string) (listener net.Listener, err error) {
 
 // Dial connects by TCP from the machine. The address must have an IP address.
 func (m *Machine) Dial(address string) (conn net.Conn, err error) {
-	err = m.inside(func() (err error) {
+	err = m.inNamespace(func() (err error) {
 		conn, err = net.Dial("tcp", address)
 		return err
 	})

@@ -19,7 +19,7 @@ func Name(ip string) string { return "ip-" + strings.ReplaceAll(ip, ".", "-") + 
 // Never is the delay of a NameServer that is down.
 const Never time.Duration = -1
 
-// NameServer is a DNS server that knows the names from Name, and asks nobody else. It is safe for concurrent use.
+// NameServer is a DNS server that resolves the names from Name, and forwards no queries. It is safe for concurrent use.
 type NameServer struct {
 	ip             string
 	conn           net.PacketConn
@@ -98,12 +98,12 @@ func Resolver(file string, servers ...*NameServer) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return enter, (&Machine{Enter: enter}).feed("", "true")
+	return enter, (&Machine{Enter: enter}).runWithInput("", "true")
 }
 
 // listenUDP opens a socket on the machine.
 func (m *Machine) listenUDP(addr string) (conn net.PacketConn, err error) {
-	err = m.inside(func() (err error) {
+	err = m.inNamespace(func() (err error) {
 		conn, err = net.ListenPacket("udp4", addr)
 		return err
 	})

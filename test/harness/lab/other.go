@@ -33,4 +33,4 @@ func (*Disk) Close() error { return nil }
 // EnterDisk does nothing, because only Linux has slow disks.
 func EnterDisk() {}
 
-func (m *Machine) inside(func() error) error { return errors.ErrUnsupported }
+func (m *Machine) inNamespace(func() error) error { return errors.ErrUnsupported }

@@ -17,7 +17,7 @@ type Passage struct {
 	name, text string
 }
 
-// Read returns a page from a text on, up to the next heading.
+// Read returns the part of a page in docs/ between the text from and the next second-level heading.
 func Read(t *testing.T, page, from string) *Passage {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
@@ -28,7 +28,7 @@ func Read(t *testing.T, page, from string) *Passage {
 	return p
 }
 
-// next reads on to the end of a pattern, and returns its last group.
+// next advances past the next match of a pattern, and returns the match's last group.
 func (p *Passage) next(pattern string) string {
 	p.t.Helper()
 	at := regexp.MustCompile(pattern).FindStringSubmatchIndex(p.text)
@@ -40,7 +40,8 @@ func (p *Passage) next(pattern string) string {
 	return found
 }
 
-// Says reads on to a step that has no command, and that the caller takes.
+// Says checks that the passage mentions a step, and advances past it. It is for steps without a command, which the
+// caller performs itself.
 func (p *Passage) Says(step string) {
 	p.t.Helper()
 	p.next(strings.ReplaceAll(regexp.QuoteMeta(step), " ", `\s+`))

@@ -10,11 +10,11 @@ import (
 func ClockOf(addr string) (time.Duration, error) {
 	client := http.Client{Timeout: 2 * time.Second}
 	defer client.CloseIdleConnections()
-	answer, err := client.Head("http://" + addr + "/")
+	response, err := client.Head("http://" + addr + "/")
 	if err != nil {
 		return 0, err
 	}
-	defer answer.Body.Close()
-	at, err := http.ParseTime(answer.Header.Get("Date"))
+	defer response.Body.Close()
+	at, err := http.ParseTime(response.Header.Get("Date"))
 	return time.Until(at).Round(time.Second), err
 }

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// clock is machine code that replaces the vDSO's clock_gettime, which the Go runtime calls without a system
+// clockStub is machine code that replaces the vDSO's clock_gettime, which the Go runtime calls without a system
 // call. It adds the number of seconds stored after it to the wall clock, and leaves other clocks alone.
-var clock = []byte{
+var clockStub = []byte{
 	0xb8, 0xe4, 0x00, 0x00, 0x00, //             mov  eax, SYS_clock_gettime
 	0x0f, 0x05, //                               syscall
 	0x85, 0xff, //                               test edi, edi (CLOCK_REALTIME is 0)
@@ -30,7 +30,7 @@ func (p *Process) ShiftClock(d time.Duration) error {
 	if err != nil {
 		return fmt.Errorf("shift the clock of %s: %w", p.Name, err)
 	}
-	end, err := kernelCode(pid + "maps")
+	end, err := vdsoEnd(pid + "maps")
 	if err != nil {
 		return fmt.Errorf("shift the clock of %s: %w", p.Name, err)
 	}
@@ -40,8 +40,9 @@ func (p *Process) ShiftClock(d time.Duration) error {
 	}
 	defer memory.Close()
 	// The last bytes of the vDSO's last page are unused.
-	at := end - int64(len(clock)) - 8
-	if _, err := memory.WriteAt(binary.LittleEndian.AppendUint64(clock[:len(clock):len(clock)], uint64(d/time.Second)), at); err != nil {
+	at := end - int64(len(clockStub)) - 8
+	code := binary.LittleEndian.AppendUint64(clockStub[:len(clockStub):len(clockStub)], uint64(d/time.Second))
+	if _, err := memory.WriteAt(code, at); err != nil {
 		return err
 	}
 	_, err = memory.WriteAt(binary.LittleEndian.AppendUint64(nil, uint64(at)), caller)
@@ -67,8 +68,8 @@ func symbol(program, name string) (int64, error) {
 	return 0, fmt.Errorf("%s has no %s", program, name)
 }
 
-// kernelCode returns the end address of a process's vDSO.
-func kernelCode(maps string) (end int64, err error) {
+// vdsoEnd returns the end address of a process's vDSO.
+func vdsoEnd(maps string) (end int64, err error) {
 	content, err := os.ReadFile(maps)
 	if err != nil {
 		return 0, err

@@ -16,6 +16,8 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
+// This file runs containers with podman: hquorum's own image, and a Debian system on which to install its packages.
+
 // Podman runs a podman command and returns its output. It installs podman if necessary and
 // possible. Containers share this machine's network.
 func Podman(ctx context.Context, progress Progress, args ...string) (string, error) {
@@ -78,7 +80,8 @@ func BuildImage(ctx context.Context, name string, progress Progress) error {
 	if out, err := compile.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
-	_, err = Podman(ctx, progress, "build", "--isolation=chroot", "--format=docker", "--layers=false", "-t", name, folder)
+	_, err = Podman(ctx, progress, "build", "--isolation=chroot", "--format=docker", "--layers=false",
+		"-t", name, folder)
 	return err
 }
 
@@ -116,7 +119,8 @@ func StartDebian(ctx context.Context, folder string, progress Progress) (*Debian
 			}
 		}
 		progress.say("fetching Debian's packages for a container")
-		out, err := exec.CommandContext(ctx, "debootstrap", "--variant=minbase", "--include="+debianPackages, debianRelease, filepath.Join(dir, "root")).CombinedOutput()
+		out, err := exec.CommandContext(ctx, "debootstrap", "--variant=minbase", "--include="+debianPackages,
+			debianRelease, filepath.Join(dir, "root")).CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("debootstrap: %w: %s", err, lastLines(out, 15))
 		}
@@ -127,7 +131,8 @@ func StartDebian(ctx context.Context, folder string, progress Progress) (*Debian
 	}
 	d := &Debian{fmt.Sprintf("hquorum-debian-%d-%d", os.Getpid(), debians.Add(1))}
 	// systemd needs these two capabilities for the namespaces that sandbox the unit.
-	_, err = Podman(ctx, progress, "run", "--detach", "--rm", "--timeout=1800", "--name="+d.name, "--systemd=always", "--cap-add=sys_admin,sys_ptrace",
+	_, err = Podman(ctx, progress, "run", "--detach", "--rm", "--timeout=1800", "--name="+d.name,
+		"--systemd=always", "--cap-add=sys_admin,sys_ptrace",
 		"--volume="+folder+":/shared", "--rootfs", filepath.Join(system, "root")+":O", "/sbin/init")
 	if err != nil {
 		return nil, err

@@ -17,18 +17,18 @@ func Impatient(restarted *atomic.Bool, limit time.Duration) zk.Dialer {
 		if err != nil || !restarted.Load() {
 			return conn, err
 		}
-		return impatientConn{Conn: conn, giveUp: time.AfterFunc(limit, func() { conn.Close() })}, nil
+		return firstReadConn{Conn: conn, giveUp: time.AfterFunc(limit, func() { conn.Close() })}, nil
 	}
 }
 
-// impatientConn is closed by giveUp, unless a read returns first.
-type impatientConn struct {
+// firstReadConn is closed by giveUp, unless a read returns first.
+type firstReadConn struct {
 	net.Conn
 	giveUp *time.Timer
 }
 
 // Read implements net.Conn.
-func (c impatientConn) Read(b []byte) (int, error) {
+func (c firstReadConn) Read(b []byte) (int, error) {
 	defer c.giveUp.Stop()
 	return c.Conn.Read(b)
 }

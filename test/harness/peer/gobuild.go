@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/cachetest"
 )
 
-// buildTool builds the Go package pkg, as seen from dir (empty: the checkout), into the cache and links the binary to
-// target, so that a later build does not change what a running peer restarts with. Go's own cache makes the second
-// build a matter of a second; where much is to be compiled progress hears how far it is.
+// buildTool builds the Go package pkg in dir (the checkout if dir is empty). It puts the binary in the cache and links
+// it to target, so that a later build does not change the binary with which a running peer restarts. Thanks to Go's
+// build cache, a second build takes about a second. A long build reports to progress how many packages it has compiled.
 func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, flags ...string) error {
 	key := fmt.Sprint(dir, pkg, flags)
 	entry, _ := tools.LoadOrStore(key, new(builtTool))
@@ -42,7 +42,7 @@ func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, 
 		return err
 	}
 	defer unlock()
-	out := &packages{progress: progress}
+	out := &buildOutput{progress: progress}
 	build := exec.CommandContext(ctx, "go", append(append([]string{"build", "-v", "-o", binary}, flags...), pkg)...)
 	build.Dir, build.Stdout, build.Stderr = cmp.Or(dir, top), out, out
 	if err := build.Run(); err != nil {
@@ -52,7 +52,7 @@ func buildTool(ctx context.Context, progress Progress, dir, pkg, target string, 
 	return linkOrCopy(binary, target)
 }
 
-// tools has a builtTool for each program, so that this process asks Go only once, even if servers start together.
+// tools has a builtTool for each program, so that this process runs go build only once, even if servers start together.
 var tools sync.Map
 
 type builtTool struct {
@@ -60,18 +60,18 @@ type builtTool struct {
 	binary string // set once it is up to date
 }
 
-// packages takes what `go build -v` prints, a line for each package that it compiles.
-type packages struct {
+// buildOutput collects the output of `go build -v`, which is one line for each compiled package, and reports progress.
+type buildOutput struct {
 	progress Progress
 	text     bytes.Buffer
-	told     int
+	reported int
 }
 
 // Write implements io.Writer.
-func (p *packages) Write(b []byte) (int, error) {
+func (p *buildOutput) Write(b []byte) (int, error) {
 	p.text.Write(b)
-	if n := bytes.Count(p.text.Bytes(), []byte("\n")); n >= p.told+50 {
-		p.told = n
+	if n := bytes.Count(p.text.Bytes(), []byte("\n")); n >= p.reported+50 {
+		p.reported = n
 		p.progress.say("  %d packages compiled", n)
 	}
 	return len(b), nil

@@ -8,7 +8,7 @@ import (
 
 // Group is a Quorum of several processes. Kill and Restart apply to all of its servers at once.
 type Group struct {
-	Servers   []*Hquorum // of members, the first is a follower at the start
+	Servers   []*Hquorum // with embedded etcd, the first one starts out as a follower
 	Etcds     []*Etcd    // the external store, if there is one
 	stopStore func() error
 }

@@ -22,18 +22,18 @@ type HquorumOptions struct {
 	Addr          string   // host:port to serve at; "" is a free port of Host
 	Host          string   // an IP address of this machine; "" is 127.0.0.1
 	Join          []string // host:port of a ZooKeeper's servers: it copies them, and serves at Addr after a Move
-	Copies        bool     // Args make it copy a ZooKeeper, as Join does
+	Copies        bool     // set this if Args make the server copy a ZooKeeper, as Join does
 	EtcdEndpoints []string // host:port of an etcd to use instead of the embedded one
 	Admin         bool     // also serve the admin address, on a free port unless AdminAddr is set
 	AdminAddr     string   // host:port
-	ZooCfg        string   // text of a zoo.cfg to hand over with --zoo-cfg; "" is none
-	Secret        []byte   // content of a file to hand over with --secret-file; nil is none
-	Static        bool     // a cluster has --initial-cluster and no TLS; it needs a Binary up to 1.7.0
+	ZooCfg        string   // text of a zoo.cfg to pass with --zoo-cfg; "" is none
+	Secret        []byte   // content of a file to pass with --secret-file; nil is none
+	Static        bool     // form a cluster with --initial-cluster and no TLS; needs a Binary up to 1.7.0
 	Args          []string // further arguments of "hquorum serve"
 	Env           []string // further environment, KEY=value
 	Enter         []string // a prefix of the command, such as that of a lab.Machine
-	Places        []Place  // of a cluster's members; nil is Host and Enter for all
-	Binary        string   // run this one, such as a ReleasedHquorum, instead of building
+	Places        []Place  // where a cluster's members run; nil means Host and Enter for all
+	Binary        string   // a binary to run, such as a ReleasedHquorum, instead of building
 	Progress      Progress
 	// Each changes the options of the i-th server of several.
 	Each func(i int, own *HquorumOptions)
@@ -43,7 +43,7 @@ type HquorumOptions struct {
 type Hquorum struct {
 	*Process
 	Dir     string // data directory (Dir/data), log and the binary that runs
-	Panics  bool   // the test makes observers panic; otherwise that is an error of Stop
+	Panics  bool   // the test makes observers panic; otherwise Stop returns an error for that
 	admin   string
 	addr    string
 	keep    bool
@@ -126,14 +126,14 @@ func CurrentHquorum(ctx context.Context, dir string, progress Progress) (string,
 	}
 	progress.say("building hquorum")
 	var flags []string
-	if racing() {
+	if raceEnabled() {
 		flags = []string{"-race"}
 	}
 	return target, buildTool(ctx, progress, "", "github.com/hquorum/hquorum/cmd/hquorum", target, flags...)
 }
 
-// racing reports whether this program runs under the race detector. Its servers then do so, too.
-func racing() bool {
+// raceEnabled reports whether this program runs under the race detector. Its servers then do so, too.
+func raceEnabled() bool {
 	info, known := debug.ReadBuildInfo()
 	return known && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
@@ -141,7 +141,7 @@ func racing() bool {
 // Addr implements Quorum.
 func (h *Hquorum) Addr() string { return h.addr }
 
-// AdminAddr is host:port of the admin address, "" where it was not asked for.
+// AdminAddr returns the admin address as host:port, or "" if the options enabled none.
 func (h *Hquorum) AdminAddr() string { return h.admin }
 
 // Binary is the program that runs.
@@ -150,7 +150,7 @@ func (h *Hquorum) Binary() string { return h.command[0] }
 // DataDir is the directory that the server was given for its data.
 func (h *Hquorum) DataDir() string { return filepath.Join(h.Dir, "data") }
 
-// Replace has the server restarted with another binary, and with further arguments, from now on.
+// Replace makes later restarts use another binary, and adds args to their arguments.
 func (h *Hquorum) Replace(binary string, args ...string) {
 	h.command[0] = binary
 	h.command = append(h.command, args...)
@@ -164,14 +164,14 @@ func (h *Hquorum) Option(flag string) string {
 	return ""
 }
 
-// Drop has the server restarted without a flag and its value from now on.
+// Drop removes a flag and its value from the arguments of later restarts.
 func (h *Hquorum) Drop(flag string) {
 	if i := slices.Index(h.command, flag); i >= 0 {
 		h.command = slices.Delete(h.command, i, i+2)
 	}
 }
 
-// MoveTo has the server restarted at another client address from now on.
+// MoveTo makes later restarts serve clients at addr.
 func (h *Hquorum) MoveTo(addr string) {
 	h.addr, h.command[slices.Index(h.command, h.addr)] = addr, addr
 }
@@ -184,7 +184,7 @@ func (h *Hquorum) Restart() error {
 	return h.start(context.Background())
 }
 
-// Launch is Restart without waiting until the server serves, for which Ready does.
+// Launch is like Restart, but does not wait until the server serves. Call Ready for that.
 func (h *Hquorum) Launch() error {
 	if err := h.Kill(); err != nil {
 		return err
@@ -192,7 +192,7 @@ func (h *Hquorum) Launch() error {
 	return h.launch()
 }
 
-// Ready waits until the server serves, for limit at most.
+// Ready waits up to limit until the server serves.
 func (h *Hquorum) Ready(ctx context.Context, limit time.Duration) error {
 	return h.awaitReady(ctx, limit, func() bool {
 		if h.joins {
@@ -202,7 +202,7 @@ func (h *Hquorum) Ready(ctx context.Context, limit time.Duration) error {
 	})
 }
 
-// Serves reports whether the server takes clients.
+// Serves reports whether the server accepts clients.
 func (h *Hquorum) Serves() bool { return serves(h.addr) }
 
 // Stop implements Quorum. A server that does not answer SIGTERM with exit code 0 within 20 s is an error.
@@ -244,5 +244,5 @@ func (h *Hquorum) launch() (err error) {
 // SetEnv sets the variables (KEY=value) that later restarts add to this process's environment.
 func (h *Hquorum) SetEnv(env ...string) { h.env = env }
 
-// SetEnter has the server restarted with another prefix of its command from now on, such as that of a lab.Disk.
+// SetEnter sets the command prefix for later restarts, such as that of a lab.Disk.
 func (h *Hquorum) SetEnter(prefix ...string) { h.enter = prefix }

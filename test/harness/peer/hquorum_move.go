@@ -17,20 +17,20 @@ import (
 // standby because another server does.
 func (h *Hquorum) follows() bool { return h.Said("following the ZooKeeper") || h.Said("on standby") }
 
-// Move runs `hquorum move` with the extra arguments args for a server started with HquorumOptions.Join. It stops
-// the ZooKeeper servers when the command asks for that, the leader last. say receives the command's output.
+// Move runs `hquorum move` with the extra arguments args for a server started with HquorumOptions.Join. It stops the
+// ZooKeeper servers when the command asks for that, the leader last. progress receives the command's output.
 //
-// The leader may step down in the moment between the end of its last follower and hquorum's last question. hquorum
-// then has to refuse. Move does what the refusal asks for: it starts the followers, and tries again, at most twice.
-func (h *Hquorum) Move(ctx context.Context, servers []*ZooKeeper, say Progress, args ...string) error {
+// The leader may step down between the death of its last follower and hquorum's last request. hquorum then has to
+// refuse the move. Move follows the advice in that refusal: it restarts the followers and tries again, at most twice.
+func (h *Hquorum) Move(ctx context.Context, servers []*ZooKeeper, progress Progress, args ...string) error {
 	dead := func(z *ZooKeeper) bool { return !z.Alive() }
 	running := slices.DeleteFunc(slices.Clone(servers), dead)
 	for retries := 2; ; retries-- {
-		err := h.moveOnce(ctx, servers, say, args)
+		err := h.moveOnce(ctx, servers, progress, args)
 		if err == nil || retries == 0 || !strings.Contains(err.Error(), "ended before it had confirmed") {
 			return err
 		}
-		say.say("%v", err)
+		progress.say("%v", err)
 		if err := restartAll(slices.DeleteFunc(slices.Clone(running), (*ZooKeeper).Alive)); err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (h *Hquorum) Move(ctx context.Context, servers []*ZooKeeper, say Progress, 
 	}
 }
 
-func (h *Hquorum) moveOnce(ctx context.Context, servers []*ZooKeeper, say Progress, args []string) error {
+func (h *Hquorum) moveOnce(ctx context.Context, servers []*ZooKeeper, progress Progress, args []string) error {
 	cmd := exec.CommandContext(ctx, h.Binary(), append([]string{"move", "--data-dir", h.DataDir()}, args...)...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -54,7 +54,7 @@ func (h *Hquorum) moveOnce(ctx context.Context, servers []*ZooKeeper, say Progre
 	}
 	var leader *ZooKeeper
 	for lines := bufio.NewScanner(out); lines.Scan(); {
-		say.say("%s", lines.Text())
+		progress.say("%s", lines.Text())
 		switch {
 		case strings.Contains(lines.Text(), "stop the ZooKeeper"):
 			if leader, err = killFollowers(servers); err != nil {
@@ -85,11 +85,11 @@ func killFollowers(servers []*ZooKeeper) (leader *ZooKeeper, err error) {
 		if !z.Alive() {
 			continue
 		}
-		said, err := FourLetters(z.Addr(), "srvr")
+		out, err := FourLetters(z.Addr(), "srvr")
 		if err != nil {
 			return nil, err
 		}
-		if strings.Contains(said, "Mode: leader") {
+		if strings.Contains(out, "Mode: leader") {
 			leader = z
 		} else if err := z.Kill(); err != nil {
 			return nil, err
@@ -110,14 +110,14 @@ func (h *Hquorum) Command(ctx context.Context, args ...string) error {
 // Leave runs `hquorum leave`, which writes the data directory of the first ZooKeeper server, and
 // copies that data to the remaining ones. Then it stops this server and others, which belong to the
 // same quorum, and restarts the ZooKeeper servers.
-func (h *Hquorum) Leave(ctx context.Context, servers []*ZooKeeper, say Progress, others ...*Hquorum) error {
+func (h *Hquorum) Leave(ctx context.Context, servers []*ZooKeeper, progress Progress, others ...*Hquorum) error {
 	written := filepath.Join(servers[0].Dir, "data")
 	out, err := exec.CommandContext(ctx, h.Binary(), "leave", "--extended-types", "--data-dir", h.DataDir(), written).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("hquorum leave: %w: %s", err, out)
 	}
 	for line := range strings.Lines(string(out)) {
-		say.say("%s", strings.TrimSpace(line))
+		progress.say("%s", strings.TrimSpace(line))
 	}
 	for _, z := range servers[1:] {
 		out, err := exec.CommandContext(ctx, "cp", "-r", filepath.Join(written, "version-2"), filepath.Join(z.Dir, "data")).CombinedOutput()

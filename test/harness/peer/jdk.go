@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// ErrNoJava says that a suitable JDK or Maven is missing, and could not be installed.
+// ErrNoJava means that a suitable JDK or Maven is missing, and could not be installed.
 var ErrNoJava = errors.New("the demo and the tests need Maven, and a JDK from 17 to 21")
 
 // suitableJava matches the output of java -fullversion. HBase 2 and its Hadoop do not start on Java 25.
@@ -64,9 +64,9 @@ func findJDK(ctx context.Context, places []string) string {
 	return ""
 }
 
-// toolVersion returns what a program prints for a flag, or nothing if it is missing. It belongs in the key of whatever
-// that program writes to the cache.
+// toolVersion returns what a program prints for a flag, or nothing if the program is missing. Include it in the cache
+// key of anything that the program builds.
 func toolVersion(ctx context.Context, program, flag string) []byte {
-	said, _ := exec.CommandContext(ctx, program, flag).CombinedOutput()
-	return said
+	out, _ := exec.CommandContext(ctx, program, flag).CombinedOutput()
+	return out
 }

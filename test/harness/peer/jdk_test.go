@@ -21,7 +21,7 @@ func fakeJDK(t *testing.T, version string) string {
 	return bin
 }
 
-func TestFindJDK(t *testing.T) {
+func TestFindJDKPicksTheFirstSuitableVersion(t *testing.T) {
 	suite.In(t, suite.Quick)
 	unsuitable, want := []string{t.TempDir(), fakeJDK(t, "25.0.1+8"), fakeJDK(t, "1.8.0_171")}, fakeJDK(t, "21+35")
 	if got := findJDK(t.Context(), unsuitable); got != "" {

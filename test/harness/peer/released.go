@@ -10,6 +10,9 @@ import (
 	"testing"
 )
 
+// This file provides the binaries and packages of earlier commits, which it builds from git and caches, and the binary
+// of this checkout.
+
 // Commits that the tests build.
 const (
 	// FirstBuild is the only one that stores format 1.
@@ -23,18 +26,18 @@ const (
 // ReleasedHquorum returns the binary of an earlier commit. The first call builds it, which takes a
 // few minutes and needs a clone that contains the commit.
 func ReleasedHquorum(ctx context.Context, commit string, progress Progress) (binary string, err error) {
-	built, err := builtAt(ctx, "hquorum", commit, progress, "build", "-o", "../hquorum", "./cmd/hquorum")
+	built, err := buildAtCommit(ctx, "hquorum", commit, progress, "build", "-o", "../hquorum", "./cmd/hquorum")
 	return filepath.Join(built, "hquorum"), err
 }
 
 // ReleasedPackages is like ReleasedHquorum, but returns a folder with the output of `make dist` for this machine.
 func ReleasedPackages(ctx context.Context, commit string, progress Progress) (folder string, err error) {
-	return builtAt(ctx, "packages", commit, progress,
+	return buildAtCommit(ctx, "packages", commit, progress,
 		"run", "./deploy/dist", "--targets", "linux/"+runtime.GOARCH, "--commit", commit, "--epoch", "1", "--out", "..")
 }
 
-// builtAt runs go with args in the sources of a commit, and returns the folder above those.
-func builtAt(ctx context.Context, what, commit string, progress Progress, args ...string) (string, error) {
+// buildAtCommit runs go with args in the sources of a commit, and returns their parent folder, which is cached.
+func buildAtCommit(ctx context.Context, what, commit string, progress Progress, args ...string) (string, error) {
 	return cached(ctx, what+"-"+commit, []byte(commit), func(dir string) error {
 		progress.say("building %s of %s", what, commit)
 		sources := filepath.Join(dir, "sources")
@@ -47,13 +50,13 @@ func builtAt(ctx context.Context, what, commit string, progress Progress, args .
 		}
 		const script = `git -C "$1" archive "$2" | tar -x -C "$3"`
 		unpack := exec.CommandContext(ctx, "sh", "-c", script, "sh", top, commit, sources)
-		if said, err := unpack.CombinedOutput(); err != nil || len(said) > 0 {
-			return fmt.Errorf("take commit %s out of git: %w: %s", commit, err, said)
+		if out, err := unpack.CombinedOutput(); err != nil || len(out) > 0 {
+			return fmt.Errorf("take commit %s out of git: %w: %s", commit, err, out)
 		}
 		build := exec.CommandContext(ctx, "go", args...)
 		build.Dir = sources
-		if said, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("build %s of %s: %w\n%s", what, commit, err, lastLines(said, 30))
+		if out, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("build %s of %s: %w\n%s", what, commit, err, lastLines(out, 30))
 		}
 		return os.RemoveAll(sources)
 	})

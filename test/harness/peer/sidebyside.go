@@ -9,13 +9,14 @@ import (
 	"time"
 )
 
-// apartVariable has the name of the case for which a process was started.
-const apartVariable = "TEST_APART"
+// sideBySideVariable is the environment variable that names the test case for which a process was started.
+const sideBySideVariable = "TEST_APART"
 
-// ShareCores lets the cases of t run beside those of other tests. Unlike t.Parallel, it allows them to set variables.
+// ShareCores lets the cases of t run in parallel with those of other tests. Unlike t.Parallel, it allows them to set
+// environment variables.
 func ShareCores(t *testing.T) {
 	t.Helper()
-	if os.Getenv(apartVariable) == "" {
+	if os.Getenv(sideBySideVariable) == "" {
 		t.Parallel()
 	}
 }
@@ -26,11 +27,12 @@ func RunSideBySide(t *testing.T, name string, run func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { SideBySide(t, run) })
 }
 
-// SideBySide runs a case in a process of its own, beside as many others as go test -parallel allows. So the case may
-// set variables, and has its own range of ports. Its parent test must do nothing but start cases.
+// SideBySide runs a test case in a process of its own, in parallel with as many others as go test -parallel allows. The
+// case may therefore set environment variables, and has its own range of ports. Its parent test must do nothing but
+// start cases.
 func SideBySide(t *testing.T, run func(*testing.T)) {
 	t.Helper()
-	if os.Getenv(apartVariable) == t.Name() {
+	if os.Getenv(sideBySideVariable) == t.Name() {
 		run(t)
 		return
 	}
@@ -47,7 +49,7 @@ func SideBySide(t *testing.T, run func(*testing.T)) {
 		}
 	}
 	log := filepath.Join(t.TempDir(), "log")
-	p, err := startProcess(t.Name(), log, "", []string{apartVariable + "=" + t.Name()}, command...)
+	p, err := startProcess(t.Name(), log, "", []string{sideBySideVariable + "=" + t.Name()}, command...)
 	Need(t, err)
 	<-p.Done()
 	output, err := os.ReadFile(log)

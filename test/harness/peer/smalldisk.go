@@ -12,19 +12,19 @@ import (
 
 // SmallDisk is a separate in-memory file system that a test can fill. Its files must not be in use
 // during NewSmallDisk or Close.
-type SmallDisk struct{ dir, beside string }
+type SmallDisk struct{ dir, tempDir string }
 
 // NewSmallDisk mounts a file system of size MiB at dir, and moves dir's files into it. It needs
 // Linux and root, and returns errors.ErrUnsupported otherwise.
 func NewSmallDisk(dir string, size int) (*SmallDisk, error) {
-	d := &SmallDisk{dir: dir, beside: dir + ".beside"}
-	if err := errors.Join(os.Rename(dir, d.beside), os.Mkdir(dir, 0o700)); err != nil {
+	d := &SmallDisk{dir: dir, tempDir: dir + ".beside"}
+	if err := errors.Join(os.Rename(dir, d.tempDir), os.Mkdir(dir, 0o700)); err != nil {
 		return nil, err
 	}
 	if err := run("mount", "-t", "tmpfs", "-o", fmt.Sprintf("size=%dm", size), "tmpfs", dir); err != nil {
-		return nil, errors.Join(errors.ErrUnsupported, err, os.Remove(dir), os.Rename(d.beside, dir))
+		return nil, errors.Join(errors.ErrUnsupported, err, os.Remove(dir), os.Rename(d.tempDir, dir))
 	}
-	if err := errors.Join(run("cp", "-a", d.beside+"/.", dir), os.RemoveAll(d.beside)); err != nil {
+	if err := errors.Join(run("cp", "-a", d.tempDir+"/.", dir), os.RemoveAll(d.tempDir)); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
 	return d, nil
@@ -53,15 +53,15 @@ func (d *SmallDisk) filler() string { return filepath.Join(d.dir, "filler") }
 
 // Close unmounts the file system and leaves its files in an ordinary directory at the same path.
 func (d *SmallDisk) Close() error {
-	if err := errors.Join(run("cp", "-a", d.dir, d.beside), run("umount", d.dir)); err != nil {
+	if err := errors.Join(run("cp", "-a", d.dir, d.tempDir), run("umount", d.dir)); err != nil {
 		return err
 	}
-	return errors.Join(os.Remove(d.dir), os.Rename(d.beside, d.dir))
+	return errors.Join(os.Remove(d.dir), os.Rename(d.tempDir, d.dir))
 }
 
 func run(command ...string) error {
-	if said, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, said)
+	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, out)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-func TestSmallDisk(t *testing.T) {
+func TestSmallDiskFillsUpAndKeepsItsFiles(t *testing.T) {
 	suite.In(t, suite.Sample)
 	dir := filepath.Join(t.TempDir(), "data")
 	file := filepath.Join(dir, "sub", "file")

@@ -22,6 +22,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
+// This file has the helpers that tie peers and clients to a test: they fail the test on errors, and clean up when it
+// ends.
+
 // Serve starts a quorum of n hquorums, and stops it when t has ended. Several servers are members of a cluster, unless
 // the options name an external etcd. If t fails, their data and logs are kept.
 func Serve(t testing.TB, n int, options HquorumOptions) []*Hquorum {
@@ -46,7 +49,8 @@ func Serve(t testing.TB, n int, options HquorumOptions) []*Hquorum {
 	return servers
 }
 
-// Need ends t unless err is nil. errors.ErrUnsupported means that the machine lacks something.
+// Need ends t unless err is nil. It passes errors.ErrUnsupported to suite.Lacks, as a prerequisite that the machine
+// lacks.
 func Need(t testing.TB, err error) {
 	t.Helper()
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -96,20 +100,20 @@ func Folder(t testing.TB) string {
 	return dir
 }
 
-// FreeAddress is FreePort's with its host.
+// FreeAddress returns a free loopback address as host:port.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
 	return porttest.Address(t)
 }
 
-// Client returns a go-zookeeper client of addr that is closed when t ends. It does not wait for its session, as every
-// request does.
+// Client returns a go-zookeeper client of addr that is closed when t ends. It returns before the session is
+// established, since every request waits for that anyway.
 func Client(t testing.TB, addr string, session time.Duration) *zk.Conn {
 	t.Helper()
 	return ClientThrough(t, net.DialTimeout, addr, session)
 }
 
-// ClientThrough is Client over connections that dial makes.
+// ClientThrough is like Client, but connects with dial.
 func ClientThrough(t testing.TB, dial zk.Dialer, addr string, session time.Duration) *zk.Conn {
 	t.Helper()
 	client, _, err := zk.Connect([]string{addr}, session, zk.WithDialer(dial), Silent)
@@ -133,7 +137,7 @@ func Prints(t testing.TB, within time.Duration, binary string, args []string, wa
 	})
 }
 
-// Logged returns a line of h's log that has all of parts, for which it waits a minute at the most; t fails if there is
+// Logged waits up to a minute for a line in h's log that contains all of parts, and returns it. It fails t if there is
 // none.
 func Logged(t testing.TB, h *Hquorum, parts ...string) string {
 	t.Helper()

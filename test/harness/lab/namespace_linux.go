@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inside calls open in the machine's namespace. The sockets and devices that it opens stay there.
-func (m *Machine) inside(open func() error) error {
+// inNamespace calls open in the machine's namespace. The sockets and devices that it opens stay there.
+func (m *Machine) inNamespace(open func() error) error {
 	if m.holder == nil {
 		return open()
 	}
