@@ -33,8 +33,8 @@ func (r release) packages(t target, name, dir string) ([]string, error) {
 		pack := exec.Command(strings.TrimSpace(string(nfpm)), "package", "--packager", kind, "--target", path)
 		pack.Dir = dir
 		pack.Env = append(os.Environ(), "VERSION="+version.Number, "RELEASE="+r.epoch.Format("20060102150405"), "ARCH="+t.arch, "SOURCE_DATE_EPOCH="+strconv.FormatInt(r.epoch.Unix(), 10))
-		if said, err := pack.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("nfpm: %w: %s", err, said)
+		if out, err := pack.CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("nfpm: %w: %s", err, out)
 		}
 		fmt.Println(filepath.Join(r.out, name+"."+kind))
 		made = append(made, path)
