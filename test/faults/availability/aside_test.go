@@ -15,8 +15,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestSlowMemberTellsTheTruth runs an operator's commands on a member that has stepped aside, and then needs it.
-func TestSlowMemberTellsTheTruth(t *testing.T) {
+// TestSlowMemberReportsItsStateAndServesWhenNeeded runs an operator's commands on a member that has stepped aside, and
+// then needs it.
+func TestSlowMemberReportsItsStateAndServesWhenNeeded(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	t.Parallel()
 	q := members.open(t).connect()
@@ -25,34 +26,34 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	slow, other := q.followers()[0], q.followers()[1:]
 	run := func(command string) (string, error) {
 		words := append([]string{slow.hquorum.Binary()}, strings.Fields(command)...)
-		said, err := slow.Command(words...).CombinedOutput()
-		return strings.Join(strings.Fields(string(said)), " "), err
+		output, err := slow.Command(words...).CombinedOutput()
+		return strings.Join(strings.Fields(string(output)), " "), err
 	}
 	admin := " --admin " + slow.admin()
 	slow.disk.Slow(500*ms, 1500*ms)
 	defer slow.disk.Heal()
-	poll.Until(t, patience, "the member to step aside", func() bool {
+	poll.Until(t, waitLimit, "the member to step aside", func() bool {
 		return slow.process.Load().Said("stepped aside")
 	})
-	time.Sleep(2 * time.Second) // until the screens have heard of it
+	time.Sleep(2 * time.Second) // until the commands report it
 	for command, want := range map[string]string{
 		"health" + admin: "stepped aside", "status" + admin: slow.name + " is slow",
 		"doctor" + admin: "The other members serve", "quorum" + admin: "follower slow",
 		"zk --zk " + slow.addr + " create /new": "Created /new",
 	} {
-		said, _ := run(command) // findings set the exit code
-		if !strings.Contains(said, want) || alarms.MatchString(said) {
-			t.Errorf("hquorum %s: got %q; want %q, and none of %s", command, said, want, alarms)
+		output, _ := run(command) // findings set the exit code
+		if !strings.Contains(output, want) || alarms.MatchString(output) {
+			t.Errorf("hquorum %s: got %q; want %q, and none of %s", command, output, want, alarms)
 		}
 	}
 
 	var failing errgroup.Group
-	failing.Go(func() error { return killed(q.site, other, spell) })
-	back := spell
-	for began := time.Now(); time.Since(began) < spell; time.Sleep(500 * ms) {
-		said, _ := run("quorum" + admin)
-		if strings.Contains(said, "no majority") || !strings.Contains(said, " of 3 members") {
-			t.Errorf("hquorum quorum: got %q; want a majority, because the leader serves", said)
+	failing.Go(func() error { return killed(q.site, other, defaultLength) })
+	back := defaultLength
+	for began := time.Now(); time.Since(began) < defaultLength; time.Sleep(500 * ms) {
+		output, _ := run("quorum" + admin)
+		if strings.Contains(output, "no majority") || !strings.Contains(output, " of 3 members") {
+			t.Errorf("hquorum quorum: got %q; want a majority, because the leader serves", output)
 		}
 		_, err := run("health" + admin)
 		if err == nil {
@@ -64,7 +65,8 @@ func TestSlowMemberTellsTheTruth(t *testing.T) {
 	t.Logf("the slow member was ready after %v", back)
 }
 
-// TestRestartsBesideDistantMember follows docs/operations.md in a quorum that never says "3 of 3".
+// TestRestartsBesideDistantMember does the rolling restart of docs/operations.md in a quorum that never reports "3 of
+// 3", because one member is far away.
 func TestRestartsBesideDistantMember(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	t.Parallel()
@@ -75,19 +77,21 @@ func TestRestartsBesideDistantMember(t *testing.T) {
 	stop, err := q.lab.Delay(400*ms, remote.Machine)
 	check(t, err)
 	peer.EndWith(t, stop)
-	poll.Until(t, patience, "a slow member", func() bool { return strings.Contains(near.ask("quorum"), " slow for ") })
+	poll.Until(t, waitLimit, "a slow member", func() bool {
+		return strings.Contains(near.runCommand("quorum"), " slow for ")
+	})
 	w := newWorld(q.site, suite.Seed())
 	defer w.close()
-	w.beginFew()
+	w.startLightLoad()
 	for _, s := range []*server{remote, near, q.leader} {
 		check(t, s.restart(terminate))
-		poll.Until(t, patience, "no member to be down", func() bool {
-			_, table, found := strings.Cut(s.ask("quorum"), "\nNAME ")
+		poll.Until(t, waitLimit, "no member to be down", func() bool {
+			_, table, found := strings.Cut(s.runCommand("quorum"), "\nNAME ")
 			return found && !strings.Contains(table, " down")
 		})
 	}
 	var got outcome
-	check(t, errors.Join(q.settle(&got), w.judgeFew()))
-	all(noSessionLost, waitsAtMost(spell))(t, &got)
+	check(t, errors.Join(q.awaitServed(&got), w.checkLightLoad()))
+	all(noSessionLost, waitsAtMost(defaultLength))(t, &got)
 	t.Logf("the longest write took %v", got.write)
 }

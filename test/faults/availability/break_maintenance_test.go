@@ -22,8 +22,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// noSpace raises the alarm that a full database raises, and lifts it.
-func (s *strike) noSpace(ctx context.Context) error {
+// noSpace raises etcd's NOSPACE alarm, as a full database does, and then disarms it.
+func (s *injection) noSpace(ctx context.Context) error {
 	m := s.voters[s.rng.IntN(size)]
 	maintenance := pb.NewMaintenanceClient(m.etcd.ActiveConnection())
 	set := func(action pb.AlarmRequest_AlarmAction) error {
@@ -40,18 +40,19 @@ func (s *strike) noSpace(ctx context.Context) error {
 	within, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if list, err := m.etcd.AlarmList(within); err == nil {
-		s.bit += int64(len(list.Alarms))
+		s.hits += int64(len(list.Alarms))
 	}
 	return set(pb.AlarmRequest_DEACTIVATE)
 }
 
-// ownerAtWork is an owner who compacts the etcd, defragments it and throttles it, all at once and again and again.
-func (s *strike) ownerAtWork(ctx context.Context) error {
+// maintainEtcd acts as a busy administrator of etcd. It repeatedly compacts and defragments the cluster and pauses its
+// leader, all at the same time.
+func (s *injection) maintainEtcd(ctx context.Context) error {
 	within, done := context.WithTimeout(ctx, s.hold)
 	defer done()
 	return s.together(ctx, []fault{
-		func(_ context.Context, s *strike) error { s.bit = s.compactOften(within); return nil },
-		func(ctx context.Context, s *strike) error {
+		func(_ context.Context, s *injection) error { s.hits = s.compactOften(within); return nil },
+		func(ctx context.Context, s *injection) error {
 			for within.Err() == nil {
 				if err := s.defragment(ctx); err != nil {
 					return err
@@ -63,7 +64,7 @@ func (s *strike) ownerAtWork(ctx context.Context) error {
 	})
 }
 
-func (s *strike) defragment(ctx context.Context) error {
+func (s *injection) defragment(ctx context.Context) error {
 	for _, m := range s.voters {
 		within, cancel := context.WithTimeout(ctx, 10*time.Second)
 		_, err := m.etcd.Defragment(within, m.addr)
@@ -71,16 +72,16 @@ func (s *strike) defragment(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.bit++
+		s.hits++
 	}
 	return nil
 }
 
-// compactBehind keeps one server from hearing of changes until they are compacted away, so that it has to load
-// everything again.
-func (s *strike) compactBehind(ctx context.Context) error {
+// compactPastServer cuts one server off from etcd until the changes that it missed are compacted, so that it has to
+// reload the whole tree.
+func (s *injection) compactPastServer(ctx context.Context) error {
 	x := s.oneServer()
-	before := strings.Count(x.process.Load().LogTail(1<<20), loadedAgain)
+	before := strings.Count(x.process.Load().LogTail(1<<20), reloadMessage)
 	for _, l := range x.back {
 		l.Set(both(link.Way{Cut: true}))
 	}
@@ -88,7 +89,7 @@ func (s *strike) compactBehind(ctx context.Context) error {
 	for began := time.Now(); s.truth.revision() < from+10 && time.Since(began) < s.hold; {
 		_ = timeouts.Sleep(ctx, 10*time.Millisecond)
 	}
-	for _, l := range x.back { // what is on its way must not arrive
+	for _, l := range x.back { // data in flight must not arrive
 		l.Set(link.Rule{Reset: true})
 	}
 	rev := s.truth.revision()
@@ -101,14 +102,15 @@ func (s *strike) compactBehind(ctx context.Context) error {
 	if err != nil && !errors.Is(err, rpctypes.ErrCompacted) { // compactOften may have done it
 		return fmt.Errorf("compact at %d: %w", rev, err)
 	}
-	for began := time.Now(); s.bit == 0 && time.Since(began) < 5*time.Second && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 50*time.Millisecond) {
-		s.bit = int64(strings.Count(x.process.Load().LogTail(1<<20), loadedAgain) - before)
+	began := time.Now()
+	for ; s.hits == 0 && time.Since(began) < 5*time.Second && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 50*ms) {
+		s.hits = int64(strings.Count(x.process.Load().LogTail(1<<20), reloadMessage) - before)
 	}
 	return nil
 }
 
-// compactOften forgets history every now and then, all that the truth has, until ctx ends: whoever lags has to load. It
-// returns how often that was done.
+// compactOften repeatedly compacts etcd up to the last recorded revision until ctx ends, so that a server that lags has
+// to reload the tree. It returns the number of compactions.
 func (w *world) compactOften(ctx context.Context) (done int64) {
 	for i := 0; ctx.Err() == nil; i++ {
 		within, cancel := context.WithTimeout(ctx, time.Second)
@@ -116,7 +118,7 @@ func (w *world) compactOften(ctx context.Context) (done int64) {
 		if err == nil {
 			done++
 		}
-		if err == nil || within.Err() == nil { // else that member has made us wait
+		if err == nil || within.Err() == nil { // after a timeout, there is no need to wait any longer
 			_ = timeouts.Sleep(ctx, 200*time.Millisecond)
 		}
 		cancel()
@@ -124,31 +126,31 @@ func (w *world) compactOften(ctx context.Context) (done int64) {
 	return done
 }
 
-// replaceMember takes a follower out of the cluster, with its data, and puts a new one in its place.
-func (s *strike) replaceMember(ctx context.Context) error {
+// replaceMember removes a follower from the cluster, deletes its data, and adds a new member in its place.
+func (s *injection) replaceMember(ctx context.Context) error {
 	m, helper := s.followers()[0], s.leader.etcd
 	was := m.id(ctx)
 	err := m.restart(func(p *peer.Process) error {
 		return errors.Join(p.Kill(), os.RemoveAll(filepath.Join(m.dir, "data", "member")),
-			poll.For(ctx, spell, "the removal", func(ctx context.Context) error {
+			poll.For(ctx, defaultLength, "the removal", func(ctx context.Context) error {
 				_, err := helper.MemberRemove(ctx, was)
 				return err
 			}),
-			poll.For(ctx, spell, "the new member", func(ctx context.Context) error {
+			poll.For(ctx, defaultLength, "the new member", func(ctx context.Context) error {
 				_, err := helper.MemberAdd(ctx, []string{m.peerURL()})
 				return err
 			}),
 			s.startEtcd(m, "existing"))
 	})
 	if m.id(ctx) != was {
-		s.bit++
+		s.hits++
 	}
 	return err
 }
 
-// moveWhileLeasesEnd leaves sessions to their leases, by killing the server that would end them, and moves the leader,
-// which starts all leases again.
-func (s *strike) moveWhileLeasesEnd(ctx context.Context) error {
+// moveWhileLeasesEnd abandons some sessions and kills the server that would expire them, so that only their leases can
+// end them. It then moves etcd's leadership, which restarts all leases.
+func (s *injection) moveWhileLeasesEnd(ctx context.Context) error {
 	x := s.oneServer()
 	return x.restart(func(p *peer.Process) error {
 		err := p.Kill()

@@ -23,15 +23,15 @@ func (w *world) forwarded(out *Result) error {
 }
 
 // cutSide breaks what the servers hear of each other.
-func (s *strike) cutSide(ctx context.Context, r link.Rule) error {
+func (s *injection) cutSide(ctx context.Context, r link.Rule) error {
 	before := s.sides(r)
 	_ = timeouts.Sleep(ctx, s.hold)
-	s.bit += s.sides(link.Rule{}) - before
+	s.hits += s.sides(link.Rule{}) - before
 	return nil
 }
 
 // sides sets a rule for all that is between servers, and returns how often it was touched so far.
-func (s *strike) sides(r link.Rule) (bites int64) {
+func (s *injection) sides(r link.Rule) (bites int64) {
 	for _, x := range s.servers {
 		x.side.Set(r)
 		bites += x.side.Bites()
@@ -40,7 +40,7 @@ func (s *strike) sides(r link.Rule) (bites int64) {
 }
 
 // resetSide breaks the connections between servers again and again, after it has kept answers back.
-func (s *strike) resetSide(ctx context.Context) error {
+func (s *injection) resetSide(ctx context.Context) error {
 	before := s.sides(link.Rule{})
 	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
 		s.sides(link.Rule{Down: link.Way{Cut: true}})
@@ -48,6 +48,6 @@ func (s *strike) resetSide(ctx context.Context) error {
 		s.sides(link.Rule{Reset: true})
 		s.sides(link.Rule{})
 	}
-	s.bit += s.sides(link.Rule{}) - before
+	s.hits += s.sides(link.Rule{}) - before
 	return nil
 }

@@ -17,15 +17,15 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/wire"
 )
 
-// loadedAgain is what a server logs when it had to read the whole store.
-const loadedAgain = "the tree was loaded again"
+// reloadMessage is what a server logs when it had to read the whole store.
+const reloadMessage = "the tree was loaded again"
 
-// loads finds out from the servers' logs when they had to load everything again. That was before the first frame that
-// tells of the loaded revision, or of a later one.
-func (w *world) loads() []judge.Load {
+// reloads reads from the servers' logs when each had to reload the whole tree. A reload is placed just before the first
+// frame from that server that shows the loaded revision or a later one.
+func (w *world) reloads() []judge.Load {
 	var out []judge.Load
 	records := judge.Records(w.rec.History())
-	// at returns the last zxid of a revision, and revision the one that has a zxid.
+	// at returns the last zxid of a revision, and revision returns the revision that contains a zxid.
 	at := func(rev int64) int64 {
 		i := sort.Search(len(records), func(i int) bool { return records[i].Revision > rev })
 		return records[max(i-1, 0)].Zxid
@@ -45,7 +45,7 @@ func (w *world) loads() []judge.Load {
 			if strings.Contains(line, "effective configuration") {
 				life++
 			}
-			if !strings.Contains(line, loadedAgain) {
+			if !strings.Contains(line, reloadMessage) {
 				continue
 			}
 			_, text, _ := strings.Cut(line, "revision=")
@@ -66,7 +66,7 @@ func (w *world) loads() []judge.Load {
 					}
 				}
 			}
-			l.Seq-- // others may have that number; nothing compares for equality
+			l.Seq-- // need not be unique, because it is never compared for equality
 			out = append(out, l)
 		}
 	}
@@ -74,8 +74,8 @@ func (w *world) loads() []judge.Load {
 	return out
 }
 
-// judgeClients needs only what the clients saw, so it works on every setup.
-func (w *world) judgeClients(out *Result) []judge.Violation {
+// checkClients checks the properties that need only the clients' own records, so it works on every setup.
+func (w *world) checkClients(out *Result) []judge.Violation {
 	h := w.rec.History()
 	var master, ledger []judge.Version
 	judge.Answered(h, func(op wire.Op, reply wire.Reply, received *judge.Entry) {
@@ -91,8 +91,8 @@ func (w *world) judgeClients(out *Result) []judge.Violation {
 		out.Invalid = "no lock holder has written"
 	}
 	slices.SortFunc(master, func(a, b judge.Version) int { return cmp.Compare(a.Zxid, b.Zxid) })
-	violations := slices.Concat(judge.CheckClients(h), second(h, out), fences(master, ledger))
-	for _, text := range w.forged {
+	violations := slices.Concat(judge.CheckClients(h), second(h, out), checkFencing(master, ledger))
+	for _, text := range w.hijacked {
 		violations = append(violations, judge.Violation{Property: "P13", Text: text})
 	}
 	for _, s := range w.servers {
@@ -103,8 +103,8 @@ func (w *world) judgeClients(out *Result) []judge.Violation {
 	return violations
 }
 
-// fences checks that whoever wrote the ledger was the master.
-func fences(master, ledger []judge.Version) []judge.Violation {
+// checkFencing checks that each write to the ledger came from the session that was the master at that time.
+func checkFencing(master, ledger []judge.Version) []judge.Violation {
 	var out []judge.Violation
 	for _, v := range ledger {
 		if len(v.Data) == 0 {
@@ -125,12 +125,12 @@ func fences(master, ledger []judge.Version) []judge.Violation {
 	return out
 }
 
-// oldest is how old the tree of a reply may be: two ticks. The reply to a ping may be older during a fault.
-const oldest = 2 * time.Second
+// maxReplyAge is how stale the tree in a reply may be: two ticks. The reply to a ping may be older during a fault.
+const maxReplyAge = 2 * time.Second
 
-// ages finds out how old what replies show was when they were asked for: a record behind the reply's zxid had been
-// committed for so long.
-func ages(h *judge.History, records []judge.Shown, out *Result) (violations []judge.Violation) {
+// checkReplyAges checks how stale the replies were. The age of a reply is the time from the commit of the first record
+// after the reply's zxid until the request was sent. Replies during faults are ignored.
+func checkReplyAges(h *judge.History, records []judge.Shown, out *Result) (violations []judge.Violation) {
 	for _, c := range h.Conns {
 		var asked []time.Duration
 		for _, e := range c.Log {
@@ -147,11 +147,11 @@ func ages(h *judge.History, records []judge.Shown, out *Result) (violations []ju
 				continue
 			}
 			age := at - records[i].At
-			if age <= out.Stale || troubled(h, records[i].At, at) {
+			if age <= out.Stale || overlapsFault(h, records[i].At, at) {
 				continue
 			}
 			out.Stale = age
-			if age > oldest {
+			if age > maxReplyAge {
 				violations = append(violations, judge.Violation{
 					Property: "P8", Seq: e.Seq, Conn: c, Text: fmt.Sprintf("a reply shows %#x, %v after the next record", e.Frame.Zxid, age),
 				})
@@ -161,8 +161,8 @@ func ages(h *judge.History, records []judge.Shown, out *Result) (violations []ju
 	return violations
 }
 
-// gap is the longest time in which no write was answered, until the clients stopped writing.
-func gap(h *judge.History, notes []judge.Note) time.Duration {
+// longestWriteGap returns the longest time in which no write was answered, up to the end of the clients' traffic.
+func longestWriteGap(h *judge.History, notes []judge.Note) time.Duration {
 	last := slices.IndexFunc(notes, func(n judge.Note) bool { return n.Text == farewellNote })
 	var at []time.Duration
 	for _, c := range h.Conns {

@@ -17,7 +17,7 @@ import (
 type client struct {
 	*recorded.Client
 	w    *world
-	home int // its server, or -1
+	home int // the index of the server that it is pinned to, or -1
 }
 
 func (w *world) newClient(name string, home int, rng *rand.Rand, timeout time.Duration) *client {
@@ -31,14 +31,14 @@ func (w *world) newClient(name string, home int, rng *rand.Rand, timeout time.Du
 		}
 		s := w.servers[n]
 		address := s.addr
-		if w.wired {
+		if w.proxied {
 			address = s.front.Addr()
 		}
 		socket, err := net.DialTimeout("tcp", address, time.Second)
-		return socket, &judge.Conn{Client: name, Server: s.life()}, err
+		return socket, &judge.Conn{Client: name, Server: s.incarnation()}, err
 	}
 	return c
 }
 
-// writes reports whether the client writes without pause.
+// writes reports whether the client is of a kind that writes continuously.
 func (c *client) writes() bool { return strings.ContainsAny(c.Name[:1], "prw") }

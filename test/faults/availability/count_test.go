@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// settled is the length of a trouble from which the count of members must be right in its second half.
-const settled = 40 * time.Second
+// minLengthToCount is the shortest trouble in whose second half hquorum status must count the members correctly.
+const minLengthToCount = 40 * time.Second
 
-// countWritable returns how many servers take a write in the second half of a trouble that begins now.
+// countWritable returns how many servers accept a write in the second half of a trouble that begins now.
 func (q *site) countWritable(length time.Duration) int {
 	end := time.Now().Add(length)
 	time.Sleep(length / 2)
@@ -33,8 +33,9 @@ func (q *site) countWritable(length time.Duration) int {
 
 var memberCount = regexp.MustCompile(`(?m)^quorum +(\d+) of \d+ members`)
 
-// honestCount wants neither a good server nor a victim to count more members than take writes during the trouble.
-func honestCount(t *testing.T, got *outcome) {
+// checkMemberCount checks that neither a healthy server nor a victim counts more members than accepted writes during
+// the trouble.
+func checkMemberCount(t *testing.T, got *outcome) {
 	check := func(status string) {
 		if found := memberCount.FindStringSubmatch(status); found != nil {
 			counted, _ := strconv.Atoi(found[1]) // it has only digits
@@ -44,9 +45,9 @@ func honestCount(t *testing.T, got *outcome) {
 		}
 	}
 	check(got.status)
-	if got.ownStatusLate {
-		t.Logf("the victim answered only after the repair: %q", memberCount.FindString(got.ownStatus))
+	if got.victimStatusLate {
+		t.Logf("the victim answered only after the repair: %q", memberCount.FindString(got.victimStatus))
 		return
 	}
-	check(got.ownStatus)
+	check(got.victimStatus)
 }

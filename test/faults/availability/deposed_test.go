@@ -17,10 +17,11 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestDeposedLeaderOnSlowDisks makes all disks slow, so that the leader renews its lease without a read, and the
-// servers wait longer. Then the others lose the leader, and their disks recover, so that they end its sessions as early
-// as they can. Its clients must be sent away as on fast disks, and no answer may promise more than the session keeps.
-func TestDeposedLeaderOnSlowDisks(t *testing.T) {
+// TestDeposedLeaderOnSlowDisksDropsItsClientsInTime makes all disks slow, so that the leader renews its lease without a
+// read, and the servers use longer timeouts. Then the followers lose the leader and their disks recover, so that they
+// expire its sessions as early as they can. The old leader must disconnect its clients as quickly as on fast disks, and
+// a session must last for its full timeout after each request that succeeded.
+func TestDeposedLeaderOnSlowDisksDropsItsClientsInTime(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	t.Parallel()
 	for _, name := range []string{"cut-off", "stalled", "log-stalled"} {
@@ -32,7 +33,8 @@ func TestDeposedLeaderOnSlowDisks(t *testing.T) {
 }
 
 func depose(t *testing.T, cause trouble) {
-	// The limit of silence begins with the next probe. The rest allows for a busy machine: slow disks would add 10 s.
+	// The server's limit on silence starts with the next probe. The rest of sentAwayWithin is slack for a busy machine.
+	// Slow disks would add 10 s.
 	const short, long, sentAwayWithin = 4 * time.Second, 40 * time.Second, 13 * time.Second
 	q := newSite(t, members.size)
 	q.diskSize = largeDisk
@@ -42,8 +44,8 @@ func depose(t *testing.T, cause trouble) {
 	old, other := q.leader, q.followers()[0]
 	watcher := peer.Client(t, other.addr, 2*long)
 	staying, moving := openRaw(t, old, wire.ConnectResponse{}, short), openRaw(t, old, wire.ConnectResponse{}, long)
-	check(t, staying.ask(wire.Op{Code: wire.Create, Path: "/staying", ACL: openACL, Flags: 1}))
-	check(t, moving.ask(wire.Op{Code: wire.Create, Path: "/moving", ACL: openACL, Flags: 1}))
+	check(t, staying.call(wire.Op{Code: wire.Create, Path: "/staying", ACL: openACL, Flags: 1}))
+	check(t, moving.call(wire.Op{Code: wire.Create, Path: "/moving", ACL: openACL, Flags: 1}))
 	write := wire.Op{Code: wire.SetData, Path: "/moving", Version: -1}
 	stopStaying, stopMoving := staying.repeat(t, wire.Op{Code: wire.Ping}), moving.repeat(t, write)
 
@@ -66,7 +68,7 @@ func depose(t *testing.T, cause trouble) {
 	time.Sleep(5 * time.Second)
 	moved := openRaw(t, other, moving.session, long)
 	movedAt, stopMoved := time.Now(), moved.repeat(t, write)
-	poll.Until(t, patience, "the end of the session that stays", func() bool {
+	poll.Until(t, waitLimit, "the end of the session that stays", func() bool {
 		found, _, err := watcher.Exists("/staying")
 		return err == nil && !found
 	})
@@ -79,29 +81,30 @@ func depose(t *testing.T, cause trouble) {
 	stopMoved()
 
 	t.Logf("after the trouble began: last answer %v, closed %v, session ended %v",
-		staying.promised.Sub(struck).Round(ms), staying.closed.Sub(struck).Round(ms), ended.Sub(struck).Round(ms))
-	if staying.closed.Before(struck) || moving.closed.Before(struck) {
+		staying.lastSuccess.Sub(struck).Round(ms), staying.closedAt.Sub(struck).Round(ms), ended.Sub(struck).Round(ms))
+	if staying.closedAt.Before(struck) || moving.closedAt.Before(struck) {
 		t.Error("a client was disconnected before the trouble; want it to stay on slow disks")
 	}
-	atMost(t, "time until the client is sent away", staying.closed.Sub(struck), sentAwayWithin)
-	if lived := ended.Sub(staying.promised); lived < short {
+	atMost(t, "time until the client is sent away", staying.closedAt.Sub(struck), sentAwayWithin)
+	if lived := ended.Sub(staying.lastSuccess); lived < short {
 		t.Errorf("the session lived for %v after a request that was answered; want at least %v", lived, short)
 	}
-	if moving.promised.After(movedAt) {
-		t.Errorf("the old leader did a write %v after the session had moved; want none", moving.promised.Sub(movedAt))
+	if moving.lastSuccess.After(movedAt) {
+		t.Errorf("the old leader did a write %v after the session had moved; want none",
+			moving.lastSuccess.Sub(movedAt))
 	}
-	if found, _, err := watcher.Exists("/moving"); !found || moved.closed.Before(healed) {
+	if found, _, err := watcher.Exists("/moving"); !found || moved.closedAt.Before(healed) {
 		t.Errorf("the session that has moved: got its znode: %t (%v), and a connection for %v; want both to last",
-			found, err, moved.closed.Sub(movedAt))
+			found, err, moved.closedAt.Sub(movedAt))
 	}
 }
 
-// rawClient never gives up a connection, and never opens another.
+// rawClient is a client that never times out its connection, and never reconnects.
 type rawClient struct {
 	*wire.Conn
-	session  wire.ConnectResponse
-	promised time.Time // when it sent the last request that succeeded
-	closed   time.Time
+	session     wire.ConnectResponse
+	lastSuccess time.Time // when it sent the last request that succeeded
+	closedAt    time.Time
 }
 
 // openRaw resumes a session at s, or opens one.
@@ -111,11 +114,11 @@ func openRaw(t *testing.T, s *server, session wire.ConnectResponse, timeout time
 		Timeout: int32(timeout.Milliseconds()), SessionID: session.SessionID, Password: make([]byte, 16),
 	}
 	copy(request.Password, session.Password)
-	poll.UntilNil(t, patience, "a session", func() (err error) {
+	poll.UntilNil(t, waitLimit, "a session", func() (err error) {
 		if c.Conn, err = wire.Dial(s.addr); err != nil {
 			return err
 		}
-		if c.session, err = c.Handshake(request.Frame(), patience); err != nil {
+		if c.session, err = c.Handshake(request.Frame(), waitLimit); err != nil {
 			_ = c.Close() // the server may have done so
 		}
 		return err
@@ -126,17 +129,17 @@ func openRaw(t *testing.T, s *server, session wire.ConnectResponse, timeout time
 	return c
 }
 
-func (c *rawClient) ask(op wire.Op) error {
+func (c *rawClient) call(op wire.Op) error {
 	sent := time.Now()
 	_, err := c.Write(op.Frame(1))
-	answer, readErr := c.Read(patience)
+	answer, readErr := c.Read(waitLimit)
 	if err = cmp.Or(err, readErr); err != nil {
 		return err
 	}
 	if answer.Err != wire.OK {
 		return errors.New(answer.Err.String())
 	}
-	c.promised = sent
+	c.lastSuccess = sent
 	return nil
 }
 
@@ -144,10 +147,10 @@ func (c *rawClient) ask(op wire.Op) error {
 func (c *rawClient) repeat(t *testing.T, op wire.Op) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
-		for c.ask(op) == nil {
+		for c.call(op) == nil {
 			time.Sleep(100 * ms)
 		}
-		c.closed = time.Now()
+		c.closedAt = time.Now()
 	})
 	stop = func() {
 		_ = c.Close() // it may be closed already

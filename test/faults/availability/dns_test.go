@@ -23,7 +23,7 @@ import (
 // asProgram is the first argument with which the test binary calls printRoster.
 const asProgram = "roster"
 
-// printRoster is a user's Go program. It prints the first roster that it gets.
+// printRoster stands in for a user's Go program. It prints the first roster that it gets.
 func printRoster(servers string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -35,12 +35,13 @@ func printRoster(servers string) {
 	}
 }
 
-// TestFirstNameServerDead has each look-up take the resolver's 5 s. Members must start, and clients must connect.
-func TestFirstNameServerDead(t *testing.T) {
+// TestMembersStartWithFirstNameServerDead makes each DNS lookup wait for the resolver's timeout of 5 s. Members must
+// start, and clients must connect.
+func TestMembersStartWithFirstNameServerDead(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
 	q := newSite(t, 3)
-	q.names[0].Delay(lab.Never)
+	q.nameServers[0].Delay(lab.Never)
 	members.start(q)
 	s := q.servers[0]
 	check(t, errors.Join(s.restart(terminate), s.ready()))
@@ -49,7 +50,7 @@ func TestFirstNameServerDead(t *testing.T) {
 		_, err := session.Create(path, nil, 0, zk.WorldACL(zk.PermAll))
 		check(t, err)
 	}
-	servers := list(q.servers, "%[2]s:2181")
+	servers := joinServers(q.servers, "%[2]s:2181")
 	for _, command := range [][]string{
 		{s.hquorum.Binary(), "rs", "--zk", servers, "--cluster", "/hbase", "--timeout", "60s"},
 		{os.Args[0], asProgram, servers},
@@ -61,21 +62,22 @@ func TestFirstNameServerDead(t *testing.T) {
 	}
 }
 
-// TestSlowDNSIsNoLostMajority asks the doctor on a member that takes writes, while the former leader is down.
+// TestSlowDNSIsNoLostMajority runs the doctor on a member that accepts writes, while DNS is slow and the former leader
+// is down.
 func TestSlowDNSIsNoLostMajority(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
 	q := members.open(t)
 	_, err := q.findLeader()
 	check(t, err)
-	q.names[0].Delay(lab.Never)
+	q.nameServers[0].Delay(lab.Never)
 	s, alarm := q.followers()[0], regexp.MustCompile(`\bQ1\b|member\s+survive`)
 	var got string
 	check(t, q.leader.restart(func(p *peer.Process) error {
 		err := errors.Join(p.Kill(), s.ready())
-		for began := time.Now(); err == nil && time.Since(began) < 2*spell && !alarm.MatchString(got); {
+		for began := time.Now(); err == nil && time.Since(began) < 2*defaultLength && !alarm.MatchString(got); {
 			time.Sleep(time.Second)
-			got = s.ask("doctor")
+			got = s.runCommand("doctor")
 			err = s.write(nil)
 		}
 		return err

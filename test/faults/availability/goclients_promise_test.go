@@ -15,36 +15,37 @@ import (
 const (
 	// goGrace is how much longer than the best-placed Java client a Go client may wait, to find a server.
 	goGrace = 5 * time.Second
-	// startWrites is how many writes a start is worth: a session, a znode or its end, and a sync.
+	// startWrites is how many writes a client's start takes: one for the session, one to create or delete a znode, and
+	// a sync.
 	startWrites = 3
-	// registrationLasts is the least silence that a registration survives: its timeout, less its margin and the time
-	// between two looks.
-	registrationLasts = masterTimeout - masterTimeout/10 - masterTimeout/6
+	// survivableSilence is the longest silence of the quorum that a registration is sure to survive: its timeout, less
+	// its safety margin and the interval between two checks.
+	survivableSilence = masterTimeout - masterTimeout/10 - masterTimeout/6
 )
 
-// goWait is a time in which a Go client was not served.
+// goWait is a period in which a Go client was not served.
 type goWait struct {
 	who         string
 	from, until time.Time
 	failure     error // nil if the client has only waited
 }
 
-// judge ends the Go clients, and fails if one has fared worse than the Java clients, whose outcome is o.
-func (g *goClients) judge(o *outcome) error {
+// compareWithJava ends the Go clients, and fails if one has fared worse than the Java clients, whose outcome is o.
+func (g *goClients) compareWithJava(o *outcome) error {
 	g.unready.Wait()
 	g.close()
 	writes, err := g.java.writes()
-	if longest := max(o.write, o.read); g.lost != nil && longest < registrationLasts {
+	if longest := max(o.write, o.read); g.lost != nil && longest < survivableSilence {
 		err = errors.Join(err, fmt.Errorf("Java has waited at most %v, but a Go server says: %w", longest, g.lost))
 	}
 	var figures []string
 	for _, w := range g.waits {
-		took, java := w.until.Sub(w.from).Round(100*ms), writes.take(w.from, startWrites).Round(100*ms)
+		took, java := w.until.Sub(w.from).Round(100*ms), writes.timeFor(w.from, startWrites).Round(100*ms)
 		figures = append(figures, fmt.Sprintf("%s %v (%v)", w.who, took, java))
 		if took > java+goGrace {
 			err = errors.Join(err, fmt.Errorf("the %s has waited %v; want about Java's %v", w.who, took, java))
 		}
-		if w.failure != nil && !writes.stall(w.from.Add(-goGrace), w.until) {
+		if w.failure != nil && !writes.hasStall(w.from.Add(-goGrace), w.until) {
 			err = errors.Join(err, fmt.Errorf("the %s has failed while Java was served: %w", w.who, w.failure))
 		}
 	}
@@ -52,7 +53,7 @@ func (g *goClients) judge(o *outcome) error {
 	return err
 }
 
-// javaWrites has the times at which each Java writer was answered.
+// javaWrites holds, for each Java writer, the times at which its writes were answered.
 type javaWrites map[int][]time.Time
 
 func (c *clients) writes() (javaWrites, error) {
@@ -68,8 +69,8 @@ func (c *clients) writes() (javaWrites, error) {
 	return writes, err
 }
 
-// take returns how long the fastest writer needed to finish its current write, and n more. It is 0 if none did.
-func (w javaWrites) take(from time.Time, n int) (least time.Duration) {
+// timeFor returns how long the fastest writer needed to finish its current write, and n more. It is 0 if none did.
+func (w javaWrites) timeFor(from time.Time, n int) (least time.Duration) {
 	for _, times := range w {
 		i, _ := slices.BinarySearchFunc(times, from, time.Time.Compare)
 		if i+n < len(times) && (least == 0 || times[i+n].Sub(from) < least) {
@@ -79,8 +80,8 @@ func (w javaWrites) take(from time.Time, n int) (least time.Duration) {
 	return least
 }
 
-// stall reports whether a second without any write overlaps a period.
-func (w javaWrites) stall(from, until time.Time) bool {
+// hasStall reports whether the period overlaps a gap of more than a second between writes.
+func (w javaWrites) hasStall(from, until time.Time) bool {
 	times := slices.Concat(slices.Collect(maps.Values(w))...)
 	slices.SortFunc(times, time.Time.Compare)
 	for i := 1; i < len(times); i++ {

@@ -23,7 +23,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// goParent is too deep for status to take it for a cluster.
+// goParent is nested too deeply for hquorum status to mistake it for an HBase cluster.
 const goParent = "/go/clients"
 
 // goClients are a user's programs: a roster, a locator, a region server and a command. Each knows all servers. One
@@ -44,7 +44,7 @@ type goClients struct {
 // startGo starts the first set, and waits until it is served. The caller must call close.
 func (c *clients) startGo() (*goClients, error) {
 	g := &goClients{java: c}
-	g.ctx, g.stop = context.WithTimeout(c.t.Context(), 3*patience)
+	g.ctx, g.stop = context.WithTimeout(c.t.Context(), 3*waitLimit)
 	for _, s := range c.servers {
 		g.servers = append(g.servers, s.addr)
 	}
@@ -66,7 +66,7 @@ func (g *goClients) close() {
 	g.running.Wait()
 }
 
-// A goProgram reports the result of each thing that it tries. An error that it returns fails the test.
+// A goProgram reports the result of each attempt. If it returns an error, the test fails.
 type goProgram func(report func(error)) error
 
 // start starts a set of programs after a delay.
@@ -168,11 +168,11 @@ func (g *goClients) command(report func(error)) error {
 	newest := g.java.servers[len(g.servers)-1].hquorum
 	for newest != nil && g.ctx.Err() == nil {
 		ls := g.java.outside.Command(newest.Binary(), "zk", "--zk", strings.Join(g.servers, ","), "ls", goParent)
-		said, err := ls.CombinedOutput()
+		output, err := ls.CombinedOutput()
 		if err == nil {
 			break
 		}
-		report(fmt.Errorf("%w: %s", err, said))
+		report(fmt.Errorf("%w: %s", err, output))
 		time.Sleep(500 * ms)
 	}
 	report(nil)

@@ -16,15 +16,16 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestHBase puts the quorum of a real HBase through several troubles while a client writes. Region servers with a
-// replication peer record their progress in the quorum all the time, and abort after about 20 s without it.
-func TestHBase(t *testing.T) {
+// TestHBaseSurvivesQuorumFaults injects several faults into the quorum of a real HBase while a client writes. Region
+// servers with a replication peer constantly record their progress in the quorum, and abort after about 20 s without
+// it.
+func TestHBaseSurvivesQuorumFaults(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
 	const table, family, column = "orders", "f", "f:c"
 	q, ctx := members.open(t), t.Context()
 	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2,
+		Version: peer.HBase26, Quorum: joinServers(q.servers, "%[2]s:2181"), RegionServers: 2,
 		SessionTimeout: 90 * time.Second, Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
 	})
 	check(t, err)
@@ -79,8 +80,9 @@ func TestHBase(t *testing.T) {
 	}
 }
 
-// TestHungRegionServer hangs a region server whose session is on a member with a slow disk. The disk stays slow.
-func TestHungRegionServer(t *testing.T) {
+// TestHungRegionServerExpiresOnSlowMember hangs a region server whose session is on a member with a slow disk. The disk
+// stays slow.
+func TestHungRegionServerExpiresOnSlowMember(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	const table, family, column, rows, timeout = "orders", "f", "f:c", 100, 30 * time.Second
 	q, ctx := members.open(t), t.Context()
@@ -93,7 +95,7 @@ func TestHungRegionServer(t *testing.T) {
 	}
 	refuse("tcp dport 2181 reject with tcp reset")
 	hbase, err := peer.StartHBase(ctx, peer.HBaseOptions{
-		Version: peer.HBase26, Quorum: list(q.servers, "%[2]s:2181"), RegionServers: 2, SessionTimeout: timeout,
+		Version: peer.HBase26, Quorum: joinServers(q.servers, "%[2]s:2181"), RegionServers: 2, SessionTimeout: timeout,
 		Dir: filepath.Join(q.dir, "hbase"), Enter: q.outside.Enter,
 	})
 	check(t, err)
@@ -120,7 +122,7 @@ func TestHungRegionServer(t *testing.T) {
 		t.Fatalf("the hung server's znode is still there after %v; want it gone", time.Since(began))
 	}
 	expired := time.Since(began)
-	poll.Until(t, patience, "another server for the region", func() bool {
+	poll.Until(t, waitLimit, "another server for the region", func() bool {
 		now, err := client.Locate(ctx, table, "a")
 		return err == nil && now.Server != region.Server
 	})

@@ -25,7 +25,7 @@ const clientsPerServer = 5
 type clients struct {
 	*site
 	process *peer.Process
-	read    int // how much of their output has been counted
+	read    int // how many bytes of their output have been counted
 }
 
 // connect starts the clients, and waits until all are served.
@@ -49,7 +49,7 @@ func (q *site) connect() *clients {
 	}.Start(q.t.Context(), nil, args...)
 	check(q.t, err)
 	peer.EndWith(q.t, c.process.Kill)
-	check(q.t, c.settle(new(outcome)))
+	check(q.t, c.awaitServed(new(outcome)))
 	return c
 }
 
@@ -102,15 +102,15 @@ func (c *clients) count(o *outcome, served map[string]bool) error {
 	return nil
 }
 
-// settle counts until every client has been served once more.
-func (c *clients) settle(o *outcome) error {
+// awaitServed adds the clients' output to o until every client has been served once more.
+func (c *clients) awaitServed(o *outcome) error {
 	served := map[string]bool{}
 	err := c.count(o, served)
 	if err != nil {
 		return err
 	}
 	clear(served)
-	return poll.For(c.t.Context(), patience, "the clients", func(context.Context) error {
+	return poll.For(c.t.Context(), waitLimit, "the clients", func(context.Context) error {
 		err := c.count(o, served)
 		if err == nil && len(served) < clientsPerServer*len(c.servers) {
 			return fmt.Errorf("only these clients are served: %v", served)

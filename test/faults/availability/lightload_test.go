@@ -28,19 +28,20 @@ const (
 	masterTimeout  = 40 * time.Second
 )
 
-// beginFew starts enough writers, watchers and lock holders for the judge, and too few to slow a quorum down.
-func (w *world) beginFew() {
+// startLightLoad starts enough writers, watchers and lock holders for the consistency checks, but too few to slow a
+// quorum down.
+func (w *world) startLightLoad() {
 	for i := range w.servers {
-		w.add(fmt.Sprint("w", i), i, func(c *client, ctx context.Context) { c.writer(ctx, 4*pace) })
+		w.addClient(fmt.Sprint("w", i), i, func(c *client, ctx context.Context) { c.writer(ctx, 4*pace) })
 	}
 	for i := range 2 {
-		w.add(fmt.Sprint("e", i), -1, func(c *client, ctx context.Context) { c.elector(ctx, 4*pace) })
+		w.addClient(fmt.Sprint("e", i), -1, func(c *client, ctx context.Context) { c.elector(ctx, 4*pace) })
 	}
 }
 
-// judgeFew reads the final tree on each server, ends the clients, and judges what they were told.
-func (w *world) judgeFew() error {
-	if name := w.unserved(patience); name != "" {
+// checkLightLoad reads the final tree on each server, stops the clients, and checks the responses that they received.
+func (w *world) checkLightLoad() error {
+	if name := w.unserved(waitLimit); name != "" {
 		return fmt.Errorf("client %s is not served after the trouble", name)
 	}
 	w.stop()
@@ -48,7 +49,7 @@ func (w *world) judgeFew() error {
 	w.readRegisters()
 	w.close()
 	var out Result
-	for _, v := range w.judgeClients(&out) {
+	for _, v := range w.checkClients(&out) {
 		w.fail(fmt.Errorf("%s: %s", v.Property, v.Text))
 	}
 	if out.Invalid != "" {
@@ -57,7 +58,7 @@ func (w *world) judgeFew() error {
 	return w.failure()
 }
 
-// elect makes a Go master active. It knows all servers, and tries home first.
+// elect makes a Go master active. The master knows all servers, and tries the one with the index home first.
 func (w *world) elect(home int) (*election.Term, error) {
 	port, err := net.Listen("tcp", w.lab.IP+":0") // without it, the master would seem to have crashed
 	if err != nil {
@@ -93,15 +94,15 @@ type silentSession struct {
 	overdue time.Duration // how long it has outlived its timeout
 }
 
-// fallSilent makes a client hang and another one crash, on each server. ended waits until their ephemeral znodes are
-// gone.
-func (w *world) fallSilent() (ended func() []silentSession, err error) {
+// startSilentClients makes one client hang and another one crash, on each server. ended waits until their ephemeral
+// znodes are gone.
+func (w *world) startSilentClients() (ended func() []silentSession, err error) {
 	var due sync.Map // of silentSession, by the name of the znode
 	for _, s := range w.servers {
 		for _, timeout := range []time.Duration{hungTimeout, crashedTimeout} {
-			c := w.newClient(fmt.Sprint("silent-", s.name, "-", timeout), s.index, w.split(), timeout)
-			w.living.Go(func() { c.Run(w.ctx) })
-			w.await(patience, c.Idle)
+			c := w.newClient(fmt.Sprint("silent-", s.name, "-", timeout), s.index, w.newRand(), timeout)
+			w.connected.Go(func() { c.Run(w.ctx) })
+			w.await(waitLimit, c.Idle)
 			due.Store(c.Name, silentSession{timeout: timeout, since: time.Now()})
 			got, ok := c.Call(w.ctx, wire.Op{Code: wire.Create, Path: "/" + c.Name, ACL: openACL, Flags: 1})
 			if !ok || got[0].Lost || got[0].Err != wire.OK {
@@ -115,24 +116,25 @@ func (w *world) fallSilent() (ended func() []silentSession, err error) {
 	}
 	late := make(chan silentSession, 2*len(w.servers))
 	for _, s := range w.servers {
-		w.add("o"+s.name, s.index, func(c *client, ctx context.Context) { c.noticeEnds(ctx, &due, late) })
+		w.addClient("o"+s.name, s.index, func(c *client, ctx context.Context) { c.watchExpiries(ctx, &due, late) })
 	}
 	return func() (all []silentSession) {
 		for range cap(late) {
 			select {
 			case s := <-late:
 				all = append(all, s)
-			case <-time.After(patience):
+			case <-time.After(waitLimit):
 				w.fail(errors.New("a silent session has not ended, even after the repair"))
-				return append(all, silentSession{overdue: patience})
+				return append(all, silentSession{overdue: waitLimit})
 			}
 		}
 		return all
 	}, nil
 }
 
-// noticeEnds takes the znodes that are gone out of due, and reports how late each has gone.
-func (c *client) noticeEnds(ctx context.Context, due *sync.Map, late chan<- silentSession) {
+// watchExpiries removes each znode from due once it is gone, and sends to late how long its session outlived its
+// timeout.
+func (c *client) watchExpiries(ctx context.Context, due *sync.Map, late chan<- silentSession) {
 	for timeouts.Sleep(ctx, 250*ms) == nil {
 		got, ok := c.Call(ctx, wire.Op{Code: wire.GetChildren, Path: "/"})
 		for name, entry := range due.Range {

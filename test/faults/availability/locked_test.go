@@ -15,9 +15,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestLockedMemberTakesNobodyAlong locks a follower's database for good, and fills those of the others until they must
-// defragment. That takes each of them through its turn, and through a handover. Then it follows the doctor's advice.
-func TestLockedMemberTakesNobodyAlong(t *testing.T) {
+// TestLockedMemberDoesNotBlockTheOthers locks a follower's database permanently, and fills the other members' databases
+// until they must defragment. Each of them then has to wait for its turn and go through a leadership transfer. Finally
+// the test follows the doctor's advice.
+func TestLockedMemberDoesNotBlockTheOthers(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	t.Parallel()
 	q := newSite(t, members.size)
@@ -30,11 +31,11 @@ func TestLockedMemberTakesNobodyAlong(t *testing.T) {
 	victim.disk.DatabaseOnly.Store(true)
 	victim.disk.Stalled.Store(true)
 	defer victim.disk.Heal()
-	poll.UntilNil(t, patience, "the doctor's advice", func() error {
-		said := strings.Join(strings.Fields(q.leader.ask("doctor")), " ")
-		if !strings.Contains(said, victim.name+" hangs") || !strings.Contains(said, "Restart this member") ||
-			strings.Contains(said, "by itself") {
-			return errors.Join(q.leader.write(nil), errors.New(said))
+	poll.UntilNil(t, waitLimit, "the doctor's advice", func() error {
+		output := strings.Join(strings.Fields(q.leader.runCommand("doctor")), " ")
+		if !strings.Contains(output, victim.name+" hangs") || !strings.Contains(output, "Restart this member") ||
+			strings.Contains(output, "by itself") {
+			return errors.Join(q.leader.write(nil), errors.New(output))
 		}
 		return nil
 	})
@@ -42,7 +43,7 @@ func TestLockedMemberTakesNobodyAlong(t *testing.T) {
 	client := peer.Client(t, q.leader.addr, 40*time.Second)
 	_, err = client.Create("/large", nil, 0, zk.WorldACL(zk.PermAll))
 	check(t, err)
-	poll.Until(t, patience, "a full database", func() bool {
+	poll.Until(t, waitLimit, "a full database", func() bool {
 		_, err := client.Set("/large", make([]byte, largeBytes), -1)
 		return err != nil
 	})
@@ -52,21 +53,21 @@ func TestLockedMemberTakesNobodyAlong(t *testing.T) {
 		}
 	}
 	for _, s := range sound {
-		poll.Until(t, 2*patience, s.name+" to defragment", func() bool {
+		poll.Until(t, 2*waitLimit, s.name+" to defragment", func() bool {
 			stays()
 			return s.process.Load().Said("database file defragmented")
 		})
 	}
 	check(t, each(sound, (*server).ready))
 	stays()
-	if said, err := victim.Command(victim.hquorum.Binary(), "health", "--alive", "--admin", victim.admin()).
+	if output, err := victim.Command(victim.hquorum.Binary(), "health", "--alive", "--admin", victim.admin()).
 		CombinedOutput(); err != nil {
-		t.Errorf("hquorum health --alive: got %s; want no supervisor to restart it on a guess", said)
+		t.Errorf("hquorum health --alive: got %s; want no supervisor to restart it on a guess", output)
 	}
 
 	check(t, victim.restart(func(p *peer.Process) error {
 		defer victim.disk.Heal()
-		if err := terminate(p); p.Alive() { // it cannot close its files, and says so with its exit code
+		if err := terminate(p); p.Alive() { // it cannot close its files, so its exit code reports a failure
 			return err
 		}
 		return nil

@@ -32,8 +32,8 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// patience is how long anything may take before it counts as never.
-const patience = 2 * time.Minute
+// waitLimit bounds every wait for something that must happen eventually.
+const waitLimit = 2 * time.Minute
 
 // each calls do for all items concurrently.
 func each[T any](items []T, do func(T) error) error {

@@ -13,8 +13,9 @@ import (
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
-// TestOneNameForAllServers freezes the server at a name's first address. Nothing listens at the name's IPv6 address.
-func TestOneNameForAllServers(t *testing.T) {
+// TestClientsTryEveryAddressOfAName freezes the server at a name's first address. Nothing listens at the name's IPv6
+// address.
+func TestClientsTryEveryAddressOfAName(t *testing.T) {
 	suite.In(t, suite.Availability)
 	t.Parallel()
 	q := members.open(t)

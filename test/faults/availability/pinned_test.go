@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// pinned is what a trouble has cost the clients that know only one server.
-type pinned struct {
+// pinnedCosts counts what a trouble has cost the pinned clients, which know only one server.
+type pinnedCosts struct {
 	disconnects int
 	// The numbers of lost sessions. A writer's timeout is 40 s, and an idler's is 10 s.
 	writers, idlers int
 }
 
-func (p *pinned) note(role, event string) {
+func (p *pinnedCosts) note(role, event string) {
 	switch {
 	case event == "disconnected":
 		p.disconnects++
@@ -28,16 +28,17 @@ func (p *pinned) note(role, event string) {
 	}
 }
 
-// absences are the troubles during which a server cannot serve. Neither can a ZooKeeper, except for a leader whose
-// disk stalls. docs/guarantees.md lists that miss.
-var absences = strings.Fields(badDisk + cutOff + "locked killed paused offline full cut-from-leader")
+// outageTroubles are the troubles during which a server cannot serve. A ZooKeeper server cannot serve during them
+// either, except for a leader whose disk stalls. docs/guarantees.md lists that difference.
+var outageTroubles = strings.Fields(badDisk + cutOff + "locked killed paused offline full cut-from-leader")
 
-// keepsPinned is promised in every cell: a writer that knows only one server keeps its session wherever it does on
-// ZooKeeper. There it is lost only if that server is absent for about the whole timeout, which -compare verifies.
-func (c cell) keepsPinned(t *testing.T, got, zooKeeper *outcome) {
+// checkPinnedSessions applies to every cell: a writer that knows only one server must keep its session whenever it
+// would on ZooKeeper. ZooKeeper loses it only if that server is unavailable for about the whole timeout, which -compare
+// verifies.
+func (c cell) checkPinnedSessions(t *testing.T, got, zooKeeper *outcome) {
 	excused := 0
 	for _, s := range got.victims {
-		if s.hquorum != nil && c.length >= 30*time.Second && slices.Contains(absences, c.trouble) {
+		if s.hquorum != nil && c.length >= 30*time.Second && slices.Contains(outageTroubles, c.trouble) {
 			excused++
 		}
 	}
@@ -48,8 +49,9 @@ func (c cell) keepsPinned(t *testing.T, got, zooKeeper *outcome) {
 	atMost(t, "expired sessions of 40 s with one address", got.pinned.writers, excused)
 }
 
-// askedOnce wants each of the victims' two pinned clients to pay one reconnect at most, and no session.
-func askedOnce(t *testing.T, got *outcome) {
+// pinnedReconnectOnce checks that each of a victim's two pinned clients reconnects at most once, and that no idle one
+// loses its session.
+func pinnedReconnectOnce(t *testing.T, got *outcome) {
 	atMost(t, "disconnects of clients with one address", got.pinned.disconnects, 2*len(got.victims))
 	atMost(t, "expired sessions of 10 s with one address", got.pinned.idlers, 0)
 }

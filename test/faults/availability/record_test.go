@@ -13,9 +13,9 @@ import (
 // aftermath is how long the effects of a fault, such as elections and back-offs, may last.
 const aftermath = 3 * time.Second
 
-// settle releases the replies that clients have received, as soon as the truth holds everything
-// that was committed before them. It runs until ctx ends.
-func settle(ctx context.Context, r *recorded.Recorder, t *truth) {
+// releaseReplies adds the replies that clients have received to the record, as soon as t holds everything that was
+// committed before them. It runs until ctx ends.
+func releaseReplies(ctx context.Context, r *recorded.Recorder, t *truth) {
 	for {
 		select {
 		case <-r.Told():

@@ -16,30 +16,30 @@ import (
 
 const (
 	regionServers = 5
-	// patient is the region servers' session timeout. It is much longer than it takes to detect a crash.
-	patient = 10 * time.Second
-	rsPath  = "/hbase/rs"
+	// regionServerTimeout is the region servers' session timeout. It is much longer than it takes to detect a crash.
+	regionServerTimeout = 10 * time.Second
+	rsPath              = "/hbase/rs"
 )
 
-// process is one life of a region server: a listening port, and a session with a znode that names the port.
+// process is one run of a region server: a listening port, and a session with a znode that names the port.
 type process struct {
-	port    net.Listener // never accepted from; the kernel still completes connections
-	path    string
-	session int64
-	served  time.Duration // since when it has been connected; 0: it waits for its next answer
+	port        net.Listener // never accepted from; the kernel still completes connections
+	path        string
+	session     int64
+	connectedAt time.Duration // when it connected; 0 while it waits for its first response on a connection
 
-	crashed time.Duration // 0 if it has not crashed
-	closed  judge.Seq     // where in the history its port was closed
-	reused  bool          // the next process listened on the same port at once
-	shaken  int           // how often it survived a lost connection or a pause
+	crashedAt   time.Duration // 0 if it has not crashed
+	closedSeq   judge.Seq     // where in the history its port was closed
+	reused      bool          // the next process listened on the same port at once
+	disruptions int           // how often it survived a lost connection or a pause
 }
 
-// disconnects records that a live process closes its connection. A server connects to the port only while the
-// process has a connection, so a server that has not learned the port yet starts over when the process is back.
+// disconnects records that a live process closes its connection. A quorum server probes the port only while the process
+// is connected, so one that has not learned the port yet starts over when the process reconnects.
 func (p *process) disconnects(now time.Duration) {
-	p.shaken++
-	if now-p.served < known {
-		p.served = 0
+	p.disruptions++
+	if now-p.connectedAt < portKnownAfter {
+		p.connectedAt = 0
 	}
 }
 
@@ -62,7 +62,7 @@ func (c *client) regionServer(ctx context.Context) {
 		}
 		p := &process{port: listener}
 		if c.register(ctx, p) {
-			c.live(ctx, p)
+			c.runProcess(ctx, p)
 		}
 		_ = listener.Close()
 		if address = ""; p.reused {
@@ -86,16 +86,16 @@ func (c *client) register(ctx context.Context, p *process) bool {
 			wire.Op{Code: wire.Create, Path: "/hbase", ACL: openACL}, wire.Op{Code: wire.Create, Path: rsPath, ACL: openACL},
 			wire.Op{Code: wire.Create, Path: p.path, ACL: openACL, Flags: 1})
 		if ok && !a[2].Lost && (a[2].Err == wire.OK || a[2].Err == wire.NodeExists) {
-			p.served = c.w.rec.Now()
+			p.connectedAt = c.w.rec.Now()
 			return true
 		}
 	}
 	return false
 }
 
-// live makes a process read its own znode and the list of region servers, and occasionally disconnect
+// runProcess makes a process read its own znode and the list of region servers, and occasionally disconnect
 // or pause. It returns when the process crashes, stops cleanly, or finds that it was declared dead.
-func (c *client) live(ctx context.Context, p *process) {
+func (c *client) runProcess(ctx context.Context, p *process) {
 	c.w.mu.Lock()
 	c.w.processes = append(c.w.processes, p)
 	c.w.mu.Unlock()
@@ -106,17 +106,17 @@ func (c *client) live(ctx context.Context, p *process) {
 			what, rest, ended = c.Rand.IntN(200), time.Duration(c.Rand.Int64N(int64(3*time.Second))), c.Session != p.session
 		})
 		answered := ok && !a[0].Lost
-		if answered && p.served == 0 {
-			p.served = c.w.rec.Now()
+		if answered && p.connectedAt == 0 {
+			p.connectedAt = c.w.rec.Now()
 		}
 		switch {
 		case ctx.Err() != nil:
-			c.retire(c.w.ctx, p)
+			c.stopCleanly(c.w.ctx, p)
 			return
 		case ended || ok && a[0].Err == wire.NoNode:
 			return
 		case !answered:
-			p.served = 0
+			p.connectedAt = 0
 		case what < 2:
 			p.disconnects(c.w.rec.Now())
 			c.Drop()
@@ -127,36 +127,36 @@ func (c *client) live(ctx context.Context, p *process) {
 			_ = timeouts.Sleep(ctx, rest)
 			c.Set(func() { c.Away = false })
 		case what < 6:
-			p.shaken++
+			p.disruptions++
 			c.Set(func() { c.Frozen = true })
 			_ = timeouts.Sleep(ctx, rest)
 			c.Set(func() { c.Frozen = false })
 		case what < 11:
 			p.reused = what == 6
-			p.crashed = c.close(p)
+			p.crashedAt = c.closePort(p)
 			c.HangUp()
 			c.Abandon()
 			return
 		case what < 12:
-			c.retire(ctx, p)
+			c.stopCleanly(ctx, p)
 			return
 		}
 	}
 }
 
-// close closes the port of a process, and returns the time.
-func (c *client) close(p *process) (now time.Duration) {
+// closePort closes the port of a process, and returns the time.
+func (c *client) closePort(p *process) (now time.Duration) {
 	c.w.rec.Do(func(seq judge.Seq, at time.Duration) {
-		now, p.closed = at, seq
+		now, p.closedSeq = at, seq
 		c.w.rec.History().Closed[p.session] = at
 	})
 	_ = p.port.Close()
 	return now
 }
 
-// retire stops a process cleanly. As in HBase, its port closes first.
-func (c *client) retire(ctx context.Context, p *process) {
-	c.close(p)
+// stopCleanly stops a process cleanly. As in HBase, its port closes first.
+func (c *client) stopCleanly(ctx context.Context, p *process) {
+	c.closePort(p)
 	c.CallAs(ctx, p.session, wire.Op{Code: wire.Delete, Path: p.path, Version: -1}, wire.Op{Code: wire.CloseSession})
 	c.Abandon()
 }

@@ -71,7 +71,7 @@ func TestStopOnStalledDisk(t *testing.T) {
 			s.disk.Stalled.Store(false)
 			return nil
 		})
-		check(t, c.settle(new(outcome)))
+		check(t, c.awaitServed(new(outcome)))
 	})
 }
 
@@ -84,9 +84,9 @@ func TestStopOnFullDisk(t *testing.T) {
 			q := s.open(t)
 			peer.Need(t, shrinkDisks(q.servers, smallDisk))
 			c := q.connect()
-			check(t, keepFull(q, q.servers, spell))
+			check(t, keepFull(q, q.servers, defaultLength))
 			q.stopAndRepair((*server).free)
-			check(t, c.settle(new(outcome)))
+			check(t, c.awaitServed(new(outcome)))
 		})
 	}
 }

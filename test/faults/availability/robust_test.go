@@ -35,12 +35,12 @@ func options(t *testing.T, seed uint64) Options {
 	return o
 }
 
-// round runs one round; what it leaves is kept if it fails.
+// round runs one round. If the round fails, its files are kept.
 func round(t *testing.T, o Options) *Result {
 	t.Helper()
 	began, q, out := time.Now(), newSite(t, size), &Result{}
 	o.Turns = len(o.Faults) == 0 && o.Seed%8 == 3
-	q.wired, q.turns = true, o.Turns
+	q.proxied, q.noRelay = true, o.Turns
 	o.Setup.start(q)
 	w := newWorld(q, o.Seed)
 	err := w.round(o, out)
@@ -76,7 +76,8 @@ func round(t *testing.T, o Options) *Result {
 	return out
 }
 
-// TestRobust runs rounds. More than one invalid of twenty is a failure of the harness.
+// TestRobust runs rounds of random faults. If more than one round in twenty is invalid, the harness itself is at fault,
+// and the test fails.
 func TestRobust(t *testing.T) {
 	suite.In(t, suite.Robust, suite.Alone)
 	peer.Release(t, peer.LastRelease)

@@ -67,7 +67,7 @@ const (
 	// minForwarded is how many writes must have been handed to another server before the first fault.
 	minForwarded = 50
 	// served bounds the time from the last fault's end until every server takes writes, and all clients are connected.
-	served = 10*time.Second + longest
+	served = 10*time.Second + maxTimeout
 )
 
 // round does what is done to the world.
@@ -76,7 +76,7 @@ func (w *world) round(o Options, out *Result) error {
 	if err != nil {
 		return err
 	}
-	w.begin()
+	w.startClients()
 	if c := w.unserved(10 * time.Second); c != "" {
 		return fmt.Errorf("client %s was not served at the start", c)
 	}
@@ -88,7 +88,7 @@ func (w *world) round(o Options, out *Result) error {
 			return err
 		}
 	}
-	w.quiet.Store(false)
+	w.keepSessions.Store(false)
 	compacting, settled := context.WithCancel(w.ctx)
 	defer settled()
 	if o.Seed%10 < 3 && w.external() {
@@ -155,7 +155,7 @@ func (w *world) strikes(o Options, out *Result) error {
 		}
 		chosen := choose(rng, names)
 		name := strings.Join(chosen, " with ")
-		s := &strike{world: w, rng: rng, hold: o.Hold/2 + time.Duration(rng.Int64N(int64(o.Hold/2)))}
+		s := &injection{world: w, rng: rng, hold: o.Hold/2 + time.Duration(rng.Int64N(int64(o.Hold/2)))}
 		o.Log("seed %d: %s, %v", o.Seed, name, s.hold.Round(time.Millisecond))
 		_, err := w.findLeader()
 		if err != nil {
@@ -177,7 +177,7 @@ func (w *world) strikes(o Options, out *Result) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		out.Faults = append(out.Faults, name)
-		if s.bit == 0 {
+		if s.hits == 0 {
 			out.Invalid = name + " did not bite"
 		}
 		_ = timeouts.Sleep(w.ctx, 500*time.Millisecond)
@@ -201,7 +201,7 @@ func (w *world) awaitRestarts() error {
 // heal waits until every client was served again.
 func (w *world) heal(out *Result) {
 	w.rec.Note("healing")
-	w.quiet.Store(true)
+	w.keepSessions.Store(true)
 	for _, c := range w.clients {
 		c.Set(func() { c.Frozen = false })
 	}
@@ -248,7 +248,7 @@ func (w *world) farewell() {
 	w.rec.Note(farewellNote)
 	w.stop()
 	w.working.Wait()
-	w.await(5*time.Second, func() bool { return w.idle() == "" })
+	w.await(5*time.Second, func() bool { return w.firstBusyClient() == "" })
 	w.readRegisters()
 	for _, c := range w.clients {
 		ops := []wire.Op{{Code: wire.Sync, Path: "/"}, {Code: wire.GetChildren2, Path: "/"}, {Code: wire.GetData, Path: ledgerPath}}
@@ -260,7 +260,7 @@ func (w *world) farewell() {
 		}
 		c.Ask(ops...)
 	}
-	w.await(10*time.Second, func() bool { return w.idle() == "" && w.rec.Kept() == 0 })
+	w.await(10*time.Second, func() bool { return w.firstBusyClient() == "" && w.rec.Kept() == 0 })
 	left := time.Duration(0)
 	for i, c := range w.clients {
 		c.Complete()
@@ -271,8 +271,8 @@ func (w *world) farewell() {
 		}
 	}
 	_ = timeouts.Sleep(w.ctx, left+late)
-	w.retired = w.rec.Now()
-	w.retire()
+	w.serversStoppedAt = w.rec.Now()
+	w.stopServers()
 	w.serving.Wait()
 	for i, c := range w.clients {
 		if i%2 != 0 {
@@ -307,8 +307,8 @@ func (w *world) verdict(out *Result) {
 	case out.Events < minEvents:
 		out.Invalid = fmt.Sprintf("only %d events", out.Events)
 	}
-	out.Gap = gap(h, out.Notes)
-	out.Violations = append(out.Violations, w.judgeClients(out)...)
+	out.Gap = longestWriteGap(h, out.Notes)
+	out.Violations = append(out.Violations, w.checkClients(out)...)
 	if w.truth != nil {
 		out.Violations = append(out.Violations, w.judgeHistory(h, out)...)
 	}
@@ -316,10 +316,11 @@ func (w *world) verdict(out *Result) {
 
 // judgeHistory compares all that the clients saw with the history of etcd.
 func (w *world) judgeHistory(h *judge.History, out *Result) []judge.Violation {
-	h.Stale = oldest
-	h.Loads = w.loads()
-	violations := slices.Concat(judge.Check(h), fences(judge.Versions(h, masterPath), judge.Versions(h, ledgerPath)),
-		ages(h, judge.Records(h), out), w.crashes(h, out))
+	h.Stale = maxReplyAge
+	h.Loads = w.reloads()
+	violations := slices.Concat(judge.Check(h),
+		checkFencing(judge.Versions(h, masterPath), judge.Versions(h, ledgerPath)),
+		checkReplyAges(h, judge.Records(h), out), w.checkCrashDetection(h, out))
 	if out.Noticed == 0 && out.Invalid == "" {
 		out.Invalid = "no crash could be noticed"
 	}

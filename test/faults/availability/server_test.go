@@ -28,10 +28,10 @@ type server struct {
 	disk            *lab.Disk
 	space           *peer.SmallDisk  // nil unless the disk is small
 	hquorum         *peer.Hquorum    // nil for the other programs
-	etcd            *clientv3.Client // of this server alone; nil for the other programs
-	links                            // only on a wired site
+	etcd            *clientv3.Client // a client of only this etcd; nil for the other programs
+	links                            // only on a proxied site
 	restarts        atomic.Int64
-	exits           atomic.Int64 // how often it has ended by itself
+	exits           atomic.Int64 // how often it has exited by itself
 
 	mu      sync.Mutex // held while the server is meant to be down
 	process atomic.Pointer[peer.Process]
@@ -75,9 +75,9 @@ func terminate(p *peer.Process) error { return p.Terminate(40 * time.Second) }
 
 // write creates a znode in a new session.
 func (s *server) write(data []byte) error {
-	said, err := peer.FourLetters(s.addr, "srvr")
-	if !strings.Contains(said, "Mode: ") {
-		return errors.Join(fmt.Errorf("%s does not serve: %q", s.dir, said), err)
+	output, err := peer.FourLetters(s.addr, "srvr")
+	if !strings.Contains(output, "Mode: ") {
+		return errors.Join(fmt.Errorf("%s does not serve: %q", s.dir, output), err)
 	}
 	session, _, err := zk.Connect([]string{s.addr}, 40*time.Second, peer.Silent)
 	if err != nil {
@@ -88,9 +88,10 @@ func (s *server) write(data []byte) error {
 	return err
 }
 
-// ready waits until the server takes a write. Where the judge must know all writes, it waits until it serves.
+// ready waits until the server accepts a write. On a proxied site, where the checks must know every write, it only
+// waits until the server serves.
 func (s *server) ready() error {
-	return poll.For(context.Background(), patience, s.name, func(ctx context.Context) error {
+	return poll.For(context.Background(), waitLimit, s.name, func(ctx context.Context) error {
 		switch {
 		case s.etcd != nil:
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -106,16 +107,16 @@ func (s *server) ready() error {
 	})
 }
 
-// life names the process that runs, or ran last.
-func (s *server) life() string { return fmt.Sprintf("%s.%d", s.name, s.restarts.Load()+1) }
+// incarnation returns a name for the server's current or most recent process.
+func (s *server) incarnation() string { return fmt.Sprintf("%s.%d", s.name, s.restarts.Load()+1) }
 
 // admin returns the address of an hquorum's admin port.
 func (s *server) admin() string { return s.IP + ":8080" }
 
-// ask returns the output of a command that asks an hquorum.
-func (s *server) ask(command string) string {
-	said, _ := s.Command(s.hquorum.Binary(), command, "--admin", s.admin()).Output() // findings set the exit code
-	return string(said)
+// runCommand runs an hquorum command against the server's admin port, and returns its output.
+func (s *server) runCommand(command string) string {
+	output, _ := s.Command(s.hquorum.Binary(), command, "--admin", s.admin()).Output() // findings set the exit code
+	return string(output)
 }
 
 // status returns the status of an etcd, or nil.
@@ -136,8 +137,8 @@ func (s *server) leads(ctx context.Context) (leads bool, term int) {
 		return status != nil && status.Leader == status.Header.MemberId, int(status.GetRaftTerm())
 	}
 	if s.hquorum == nil {
-		said, _ := peer.FourLetters(s.addr, "srvr") // a silent server does not lead
-		_, rest, _ := strings.Cut(said, "Zxid: ")
+		output, _ := peer.FourLetters(s.addr, "srvr") // a silent server does not lead
+		_, rest, _ := strings.Cut(output, "Zxid: ")
 		var zxid int64
 		_, err := fmt.Sscanf(rest, "0x%x\nMode: leader", &zxid)
 		return err == nil, int(zxid >> 32)

@@ -32,7 +32,7 @@ var (
 		q.etcdArgs = []string{"--backend-batch-interval", "10s"}
 		q.startOnEtcds()
 	}}
-	// Distant members have several records in flight.
+	// With this latency between them, the members have several records in flight.
 	distant = setup{"distant", 3, func(q *site) {
 		stop, err := q.lab.Delay(10 * time.Millisecond)
 		check(q.t, err)
@@ -41,8 +41,8 @@ var (
 	}}
 )
 
-// beside returns a setup in which the first members run a release.
-func beside(commit string, old int) setup {
+// mixedVersions returns a setup in which the members with an index below old run the release at commit.
+func mixedVersions(commit string, old int) setup {
 	return setup{fmt.Sprintf("%d-of-%s", old, commit), 3, func(q *site) {
 		released, err := peer.ReleasedHquorum(q.t.Context(), commit, nil)
 		check(q.t, err)
@@ -81,7 +81,7 @@ func (q *site) startHquorums() {
 	q.run(q.servers, func(s *server) error { return q.startHquorum(s, "") })
 }
 
-// startHquorum starts a binary, or this build.
+// startHquorum starts the given binary, or this build if binary is empty.
 func (q *site) startHquorum(s *server, binary string) (err error) {
 	s.addr = s.IP + ":2181"
 	o := peer.HquorumOptions{
@@ -90,13 +90,13 @@ func (q *site) startHquorum(s *server, binary string) (err error) {
 	}
 	switch {
 	case q.external():
-		o.EtcdEndpoints = strings.Split(list(q.voters, "%[2]s:2379"), ",")
+		o.EtcdEndpoints = strings.Split(joinServers(q.voters, "%[2]s:2379"), ",")
 	case len(q.servers) > 1:
 		o.Secret = []byte(q.secret)
-		o.Args = append(o.Args, "--name", s.name, "--members", list(q.servers, "%s=%s:2380"))
+		o.Args = append(o.Args, "--name", s.name, "--members", joinServers(q.servers, "%s=%s:2380"))
 	}
-	if q.wired {
-		err = q.wire(s, &o)
+	if q.proxied {
+		err = q.addProxies(s, &o)
 	}
 	if err == nil {
 		s.hquorum, err = peer.StartHquorum(q.t.Context(), o)
@@ -126,12 +126,13 @@ func (q *site) startOnEtcds() {
 // startEtcd starts an etcd without data. state is its --initial-cluster-state.
 func (q *site) startEtcd(e *server, state string) error {
 	o := peer.EtcdOptions{Dir: e.dir, Addr: e.addr, Enter: slices.Concat(e.Enter, e.disk.Enter), Args: []string{
-		"--name", e.name, "--initial-cluster", list(q.voters, "%s=http://%s:2380"), "--initial-cluster-state", state,
+		"--name", e.name, "--initial-cluster", joinServers(q.voters, "%s=http://%s:2380"),
+		"--initial-cluster-state", state,
 		"--listen-peer-urls", "http://" + e.IP + ":2380", "--initial-advertise-peer-urls", e.peerURL(),
 		"--log-level", "warn",
 	}}
 	o.Args = append(o.Args, q.etcdArgs...)
-	if q.wired {
+	if q.proxied {
 		o.Args = append(o.Args, "--snapshot-count", "100", "--quota-backend-bytes", strconv.Itoa(64<<20))
 	}
 	etcd, err := peer.StartEtcd(q.t.Context(), o)
@@ -143,15 +144,16 @@ func (q *site) startEtcd(e *server, state string) error {
 
 func (s *server) peerURL() string { return "http://" + lab.Name(s.IP) + ":2380" }
 
-// links are the proxies of a server on a wired site, which can break single connections.
+// links are the proxies of a server on a proxied site. They can break individual connections.
 type links struct {
 	front *link.Link   // from its clients
 	back  []*link.Link // to each external etcd
 	side  *link.Link   // from the servers that forward their writes, on external etcds
 }
 
-// wire puts links into the connections of a server, and halves its tick, so that short faults reach its limits.
-func (q *site) wire(s *server, o *peer.HquorumOptions) (failed error) {
+// addProxies routes a server's connections through proxies. It also halves the tick time, so that short faults exceed
+// the server's timeouts.
+func (q *site) addProxies(s *server, o *peer.HquorumOptions) (failed error) {
 	to := func(target string) (l *link.Link, name string) {
 		l, err := link.New(target, link.Options{Listen: q.lab.IP + ":0"})
 		if err != nil {
@@ -174,7 +176,7 @@ func (q *site) wire(s *server, o *peer.HquorumOptions) (failed error) {
 	}
 	relay, advertised := s.IP+":2888", ""
 	s.side, advertised = to(relay)
-	if q.turns {
+	if q.noRelay {
 		relay = "off"
 	}
 	o.Args = append(o.Args, "--relay-listen", relay, "--relay-advertise", advertised)

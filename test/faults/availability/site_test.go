@@ -25,16 +25,16 @@ type site struct {
 	t              *testing.T
 	dir, secret    string
 	lab            *lab.Lab
-	names          []*lab.NameServer
+	nameServers    []*lab.NameServer
 	resolver       []string
-	args, etcdArgs []string     // further ones, of hquorum and of etcd
+	args, etcdArgs []string     // extra arguments for hquorum and for etcd
 	diskSize       int          // in MiB; 0 if the servers share the real disk
 	servers        []*server    // where clients connect
-	voters         []*server    // the same, or their external etcds
-	wired          bool         // see links
-	turns          bool         // no server of a wired site writes for the others
+	voters         []*server    // the same servers, or their external etcds
+	proxied        bool         // connections go through proxies: see links
+	noRelay        bool         // on a proxied site, no server forwards its writes to another
 	outside        *lab.Machine // where clients and commands run
-	leader         *server      // of the voters, when findLeader last looked
+	leader         *server      // the voter that led at the last call of findLeader
 }
 
 // newSite prepares the machines for some servers.
@@ -47,10 +47,10 @@ func newSite(t *testing.T, servers int) *site {
 		names, err := q.machine().ServeNames()
 		check(t, err)
 		peer.EndWith(t, names.Close)
-		q.names = append(q.names, names)
+		q.nameServers = append(q.nameServers, names)
 	}
 	var err error
-	q.resolver, err = lab.Resolver(filepath.Join(q.dir, "resolv.conf"), q.names...)
+	q.resolver, err = lab.Resolver(filepath.Join(q.dir, "resolv.conf"), q.nameServers...)
 	check(t, err)
 	q.outside = q.machine()
 	for i := range servers {
@@ -118,8 +118,8 @@ func shrinkDisks(servers []*server, size int) error {
 	})
 }
 
-// list joins some servers with commas. The format takes a server's name and its host name.
-func list(servers []*server, format string) string {
+// joinServers joins some servers with commas. The format takes a server's name and its host name.
+func joinServers(servers []*server, format string) string {
 	var items []string
 	for _, s := range servers {
 		items = append(items, fmt.Sprintf(format, s.name, lab.Name(s.IP)))
@@ -145,12 +145,12 @@ func (q *site) run(servers []*server, start func(*server) error) {
 	}))
 }
 
-// leading returns the leader, and its term. A single server leads in term 0.
-func (q *site) leading() (leader *server, term int, err error) {
+// currentLeader returns the leader, and its term. A single server leads in term 0.
+func (q *site) currentLeader() (leader *server, term int, err error) {
 	if len(q.voters) == 1 {
 		return q.voters[0], 0, nil
 	}
-	err = poll.For(q.t.Context(), patience, "a leader", func(ctx context.Context) error {
+	err = poll.For(q.t.Context(), waitLimit, "a leader", func(ctx context.Context) error {
 		for _, s := range q.voters {
 			leads, its := s.leads(ctx)
 			if leads {
@@ -165,6 +165,6 @@ func (q *site) leading() (leader *server, term int, err error) {
 
 // findLeader sets q.leader, and returns its term.
 func (q *site) findLeader() (term int, err error) {
-	q.leader, term, err = q.leading()
+	q.leader, term, err = q.currentLeader()
 	return term, err
 }

@@ -21,7 +21,7 @@ func TestSlowDisks(t *testing.T) {
 	if !*compare {
 		t.Skip("make bench NAME=disks runs this")
 	}
-	setups := []setup{zooKeepers, members, beside(peer.LastRelease, 3), etcds, tunedEtcds}
+	setups := []setup{zooKeepers, members, mixedVersions(peer.LastRelease, 3), etcds, tunedEtcds}
 	var sites []*site
 	for _, s := range setups {
 		sites = append(sites, s.open(t))
@@ -64,7 +64,7 @@ func measureRates(t *testing.T, sites []*site, clients int, flush time.Duration)
 
 // writeRate returns the sets per second of clients that each wait for their answer. The first client uses a follower.
 func (q *site) writeRate(clients int, d time.Duration) (rate float64, err error) {
-	leader, _, err := q.leading()
+	leader, _, err := q.currentLeader()
 	if err != nil {
 		return 0, err
 	}

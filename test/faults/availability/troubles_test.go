@@ -23,15 +23,15 @@ import (
 // trouble breaks some servers for a while, and returns when it has repaired them. They may still be starting then.
 type trouble func(q *site, who []*server, d time.Duration) error
 
-// errMissed means that a trouble has touched nothing, and so proves nothing.
+// errMissed means that a trouble had no effect, so the test proves nothing.
 var errMissed = errors.New("the trouble has touched nothing")
 
-// spell is how long a passing trouble lasts if its length is not what matters.
-const spell = 20 * time.Second
+// defaultLength is how long a trouble lasts when its exact length does not matter.
+const defaultLength = 20 * time.Second
 
 const ms = time.Millisecond
 
-// troubles has the troubles that every setup can suffer.
+// troubles holds the troubles that work on every setup.
 var troubles = map[string]trouble{
 	"killed":            killed,
 	"restarted":         restarted,
@@ -57,15 +57,16 @@ var troubles = map[string]trouble{
 	"mute":              cut(everyone, outbound),
 	"cut-from-leader":   cut(leader, inbound|outbound),
 	"cut-from-follower": cut(victims{of: (*site).followers}, inbound|outbound),
-	"no-dns":            withoutNames,
+	"no-dns":            withoutDNS,
 
 	"fsync-100ms-leader-killed": during(slowDisk(50*ms, 150*ms), time.Second, leader, killed, 0),
-	"fsync-400ms-leader-killed": during(slowDisk(200*ms, 600*ms), spell, leader, killed, 0),
-	"cut-off-server-restarted":  during(cut(everyone, inbound|outbound), 5*time.Second, newest, restarted, spell),
-	"dns-1s-leader-killed":      during(slowNames(time.Second), 5*time.Second, leader, killed, 0),
-	"dns-4s-leader-killed":      during(slowNames(4*time.Second), 5*time.Second, leader, killed, 0),
-	"dns-down-leader-killed":    during(slowNames(lab.Never), 5*time.Second, leader, killed, spell),
-	"dns-down-offline":          during(slowNames(lab.Never), 5*time.Second, everyone, offline, spell),
+	"fsync-400ms-leader-killed": during(slowDisk(200*ms, 600*ms), defaultLength, leader, killed, 0),
+	"cut-off-server-restarted": during(cut(everyone, inbound|outbound), 5*time.Second, newest, restarted,
+		defaultLength),
+	"dns-1s-leader-killed":   during(slowDNS(time.Second), 5*time.Second, leader, killed, 0),
+	"dns-4s-leader-killed":   during(slowDNS(4*time.Second), 5*time.Second, leader, killed, 0),
+	"dns-down-leader-killed": during(slowDNS(lab.Never), 5*time.Second, leader, killed, defaultLength),
+	"dns-down-offline":       during(slowDNS(lab.Never), 5*time.Second, everyone, offline, defaultLength),
 }
 
 // repeated causes a trouble again and again.
@@ -78,7 +79,8 @@ func repeated(cause trouble, on, off time.Duration) trouble {
 	}
 }
 
-// during causes a second trouble. The first one begins earlier by lead, and lasts longer by tail.
+// during causes a second trouble while the first one is in progress. The first begins earlier by lead, and ends later
+// by tail.
 func during(first trouble, lead time.Duration, whom victims, second trouble, tail time.Duration) trouble {
 	return func(q *site, who []*server, d time.Duration) error {
 		var lasting errgroup.Group
@@ -97,7 +99,7 @@ func killed(_ *site, who []*server, d time.Duration) error {
 	})
 }
 
-// restarted restarts one server after the other, and rests after each.
+// restarted restarts one server after the other, and waits after each.
 func restarted(_ *site, who []*server, rest time.Duration) error {
 	for _, s := range who {
 		err := errors.Join(s.restart(terminate), s.ready())
@@ -118,7 +120,7 @@ func paused(_ *site, who []*server, d time.Duration) error {
 	})
 }
 
-// far moves some machines to another continent.
+// far adds the latency of another continent to some machines.
 func far(q *site, who []*server, d time.Duration) error {
 	var machines []*lab.Machine
 	for _, s := range who {
@@ -150,7 +152,7 @@ func stalled(_ *site, who []*server, d time.Duration) error {
 	return expectDelays(who, d)
 }
 
-// logStalled spares the database, so that etcd keeps answering questions about its status.
+// logStalled stalls the WAL but not the database, so that etcd keeps answering status requests.
 func logStalled(q *site, who []*server, d time.Duration) error {
 	for _, s := range who {
 		s.disk.LogOnly.Store(true)
@@ -159,8 +161,8 @@ func logStalled(q *site, who []*server, d time.Duration) error {
 	return stalled(q, who, d)
 }
 
-// locked holds a commit of the database up, with all of etcd's locks. The process, the WAL and the rest of the disk
-// keep answering.
+// locked stalls a commit of the database while it holds all of etcd's locks. The process, the WAL and the rest of the
+// disk keep working.
 func locked(q *site, who []*server, d time.Duration) error {
 	for _, s := range who {
 		s.disk.DatabaseOnly.Store(true)
@@ -190,7 +192,7 @@ func fullDisk(q *site, who []*server, d time.Duration) error {
 
 func (s *server) free() error { return s.space.Free() }
 
-// So many large writes make bbolt grow its file, which it does in steps of 16 MiB.
+// This many large writes make bbolt grow its file, which it does in steps of 16 MiB.
 const largeWrites, largeBytes = 24, 950 << 10
 
 func fillDisks(who []*server) error {
@@ -205,7 +207,7 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if writes > 0 && !q.wired {
+		if writes > 0 && !q.proxied {
 			writes--
 			go func() { _ = q.servers[0].write(make([]byte, largeBytes)) }() // it may fail, or wait until there is room
 		}
@@ -219,17 +221,19 @@ func keepFull(q *site, who []*server, d time.Duration) error {
 	return errMissed
 }
 
-// losses holds the packets that each machine drops when they arrive, in the words of nftables. A sender would notice.
-type losses map[*lab.Machine]string
+// dropRules holds, for each machine, the nftables rules that drop packets. They are dropped on arrival, because a
+// sender would notice a drop on output.
+type dropRules map[*lab.Machine]string
 
-func (l losses) add(at *lab.Machine, packets string) { l[at] += packets + " counter drop\n" }
+func (l dropRules) add(at *lab.Machine, packets string) { l[at] += packets + " counter drop\n" }
 
-// last applies the losses for a while. This process's machine has no firewall, so its senders drop for it.
-func (l losses) last(q *site, d time.Duration) error {
+// apply installs the rules for a while. The test's own machine has no firewall, so packets to it are dropped by their
+// senders.
+func (l dropRules) apply(q *site, d time.Duration) error {
 	var dropped atomic.Bool
 	err := each(slices.Collect(maps.Keys(l)), func(m *lab.Machine) error {
 		var output string
-		if strings.Contains(l[m], everything) {
+		if strings.Contains(l[m], allPackets) {
 			output = "ip daddr " + q.lab.IP + " drop"
 		}
 		err := m.Filter(l[m], output)
@@ -244,33 +248,33 @@ func (l losses) last(q *site, d time.Duration) error {
 	return err
 }
 
-const everything = "iif != lo"
+const allPackets = "iif != lo"
 
 var somePackets = regexp.MustCompile(`packets [1-9]`)
 
-// offline loses all packets from and to some servers.
+// offline drops all packets from and to some servers.
 func offline(q *site, who []*server, d time.Duration) error {
-	l := losses{}
+	l := dropRules{}
 	for _, s := range who {
-		l.add(s.Machine, everything)
+		l.add(s.Machine, allPackets)
 		l.add(q.outside, "ip saddr "+s.IP)
 		for _, other := range without(q.all(), who...) {
 			l.add(other.Machine, "ip saddr "+s.IP)
 		}
 	}
-	return l.last(q, d)
+	return l.apply(q, d)
 }
 
-// The directions in which cut loses packets.
+// The directions in which cut drops packets.
 const (
 	inbound = 1 << iota
 	outbound
 )
 
-// cut loses the packets between its victims and some others. Clients still reach both.
+// cut drops the packets between its victims and the servers in from. Clients still reach both sides.
 func cut(from victims, directions int) trouble {
 	return func(q *site, who []*server, d time.Duration) error {
-		l := losses{}
+		l := dropRules{}
 		for _, s := range who {
 			for _, other := range without(from.of(q), who...) {
 				if directions&inbound != 0 {
@@ -281,12 +285,13 @@ func cut(from victims, directions int) trouble {
 				}
 			}
 		}
-		return l.last(q, d)
+		return l.apply(q, d)
 	}
 }
 
-// withoutNames takes DNS from some servers. They may never ask, which is the best outcome.
-func withoutNames(_ *site, who []*server, d time.Duration) error {
+// withoutDNS drops the DNS responses to some servers. It does not check for an effect, because the best outcome is that
+// they never send a query.
+func withoutDNS(_ *site, who []*server, d time.Duration) error {
 	return each(who, func(s *server) error {
 		err := s.Filter("udp sport 53 drop", "")
 		time.Sleep(d)
@@ -294,10 +299,10 @@ func withoutNames(_ *site, who []*server, d time.Duration) error {
 	})
 }
 
-// slowNames delays the answers of DNS for the whole site.
-func slowNames(delay time.Duration) trouble {
+// slowDNS delays DNS responses for the whole site.
+func slowDNS(delay time.Duration) trouble {
 	return func(q *site, _ []*server, d time.Duration) error {
-		for _, names := range q.names {
+		for _, names := range q.nameServers {
 			names.Delay(delay)
 			defer names.Delay(0)
 		}

@@ -26,7 +26,7 @@ type usage struct {
 }
 
 func (s *server) usage() (usage, error) {
-	u := usage{life: s.life()}
+	u := usage{life: s.incarnation()}
 	client := http.Client{Transport: &http.Transport{}, Timeout: 10 * time.Second}
 	defer client.CloseIdleConnections()
 	response, err := client.Get("http://" + s.admin() + "/metrics")
@@ -105,7 +105,7 @@ func (w *world) leftovers(base []usage, out *Result) {
 		}
 		return what == ""
 	}
-	if !w.await(2*longest, clean) {
+	if !w.await(2*maxTimeout, clean) {
 		w.rec.Do(func(seq judge.Seq, _ time.Duration) {
 			out.Violations = append(out.Violations, judge.Violation{Property: "P18", Seq: seq, Text: "at the end there are left: " + what})
 		})

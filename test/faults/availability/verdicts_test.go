@@ -26,7 +26,7 @@ func TestFences(t *testing.T) {
 		"one writes that was master":  {[]judge.Version{version(1, 5, "m"), version(2, 6, "n")}, []judge.Version{version(3, 0, "6 e2-1"), version(4, 0, "5 e1-1")}, 1},
 		"somebody writes without any": {[]judge.Version{version(1, 5, "m"), version(2, 0, "")}, []judge.Version{version(4, 0, "5 e1-1")}, 1},
 	} {
-		if got := fences(c.master, c.ledger); len(got) != c.want {
+		if got := checkFencing(c.master, c.ledger); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -58,7 +58,8 @@ func TestAges(t *testing.T) {
 			Trouble: c.trouble,
 			Conns:   []*judge.Conn{{Log: []judge.Entry{asked(1, c.asked, read), answered(2, c.zxid, wire.OK, nil)}}},
 		}
-		if got := ages(h, []judge.Shown{{Zxid: 1, At: time.Second}, {Zxid: 2, At: 2 * time.Second}}, &Result{}); len(got) != c.want {
+		records := []judge.Shown{{Zxid: 1, At: time.Second}, {Zxid: 2, At: 2 * time.Second}}
+		if got := checkReplyAges(h, records, &Result{}); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -4,7 +4,7 @@ package availability
 
 import "slices"
 
-// victims chooses whom a trouble strikes, after findLeader.
+// victims selects the servers that a trouble hits. findLeader must have been called first.
 type victims struct {
 	name string
 	of   func(*site) []*server
@@ -27,7 +27,7 @@ var (
 
 func (q *site) followers() []*server { return without(q.voters, q.leader) }
 
-// writer returns the server that writes for all, or the first if none says so.
+// writer returns the server that commits the writes of all servers, or the first server if none reports that role.
 func (q *site) writer() *server {
 	for _, s := range q.servers {
 		u, err := s.usage()
