@@ -13,9 +13,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestClock sets a server's wall clock forward and back by an hour. Sessions must end on time and
-// no earlier, zxids must rise, and the server's metrics and history must stay correct.
-func TestClock(t *testing.T) {
+// TestClockJumpsDoNotAffectSessions sets a server's wall clock forward and back by an hour. Sessions must end on time
+// and no earlier, zxids must rise, and the server's metrics and history must stay correct.
+func TestClockJumpsDoNotAffectSessions(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	shim := startShim(t, nil)
 	c, alive, dead := open(t, shim.Addr(), long), open(t, shim.Addr(), short), open(t, shim.Addr(), short)
@@ -54,7 +54,8 @@ func TestClock(t *testing.T) {
 		t.Error("the session of a client that lives has ended")
 	}
 	poll.Until(t, 5*time.Second, "the history has all", func() bool {
-		said, err := exec.CommandContext(t.Context(), shim.Binary(), "zk", "get", "/data", "--zk-data", filepath.Join(shim.DataDir(), "history")).CombinedOutput()
-		return err == nil && strings.Contains(string(said), "0s")
+		output, err := exec.CommandContext(t.Context(), shim.Binary(), "zk", "get", "/data",
+			"--zk-data", filepath.Join(shim.DataDir(), "history")).CombinedOutput()
+		return err == nil && strings.Contains(string(output), "0s")
 	})
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestFullStore makes etcd refuse writes for longer than any session timeout. No session may be
+// TestSessionsSurviveAFullStore makes etcd refuse writes for longer than any session timeout. No session may be
 // lost, and clients must carry on once there is space again.
-func TestFullStore(t *testing.T) {
+func TestSessionsSurviveAFullStore(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	e := startEtcd(t, peer.EtcdOptions{Args: []string{"--quota-backend-bytes=16777216"}})
 	shim := startShim(t, []string{e.Endpoint()})

@@ -11,9 +11,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestAllServersGone kills all servers and keeps them down for longer than any session timeout.
+// TestSessionsSurviveAnOutageOfAllServers kills all servers and keeps them down for longer than any session timeout.
 // When they are back, clients must keep their sessions, as they do after a ZooKeeper election.
-func TestAllServersGone(t *testing.T) {
+func TestSessionsSurviveAnOutageOfAllServers(t *testing.T) {
 	suite.In(t, suite.Faults)
 	shims, _ := three(t)
 	back, late := open(t, shims[0].Addr(), 6*time.Second), open(t, shims[0].Addr(), 6*time.Second)
@@ -38,9 +38,9 @@ func TestAllServersGone(t *testing.T) {
 	}
 }
 
-// TestManyReturn kills a server with thousands of clients, which all reconnect at once. Each must
+// TestManyClientsReconnectAtOnce kills a server with thousands of clients, which all reconnect at once. Each must
 // keep its session and its znode.
-func TestManyReturn(t *testing.T) {
+func TestManyClientsReconnectAtOnce(t *testing.T) {
 	suite.In(t, suite.Alone)
 	const many = 8000
 	shim := startShim(t, []string{startEtcd(t, peer.EtcdOptions{}).Endpoint()}, "--max-client-cnxns", "0")

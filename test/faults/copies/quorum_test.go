@@ -23,7 +23,7 @@ type quorum struct {
 func start(t *testing.T) quorum {
 	t.Helper()
 	q := quorum{t, peer.Serve(t, 3, peer.HquorumOptions{Admin: true})}
-	q.whole()
+	q.awaitAll()
 	return q
 }
 
@@ -34,13 +34,13 @@ func (q quorum) check(errs ...error) {
 	}
 }
 
-func (q quorum) says(m *peer.Hquorum, text string) {
+func (q quorum) awaitLog(m *peer.Hquorum, text string) {
 	q.Helper()
 	poll.Until(q, time.Minute, m.Option("--name")+" to say: "+text, func() bool { return m.Said(text) })
 }
 
-// whole waits until all members serve and vote.
-func (q quorum) whole() (leader *peer.Hquorum, followers []*peer.Hquorum) {
+// awaitAll waits until all members serve and vote.
+func (q quorum) awaitAll() (leader *peer.Hquorum, followers []*peer.Hquorum) {
 	q.Helper()
 	q.ready(q.members...)
 	leader, followers, err := peer.Leader(q.Context(), q.members)
@@ -67,7 +67,7 @@ func kill(m *peer.Hquorum) error   { return m.Kill() }
 func launch(m *peer.Hquorum) error { return m.Launch() }
 func wipe(m *peer.Hquorum) error   { return os.RemoveAll(m.DataDir()) }
 
-// snapshot copies the disk of a member that does not run.
+// snapshot copies the data directory of a stopped member.
 func (q quorum) snapshot(m *peer.Hquorum) string {
 	q.Helper()
 	dir := filepath.Join(q.TempDir(), "data")
@@ -80,7 +80,7 @@ func (q quorum) restore(m *peer.Hquorum, snapshot string) {
 	q.check(wipe(m), exec.Command("cp", "-a", "--sparse=always", snapshot, m.DataDir()).Run())
 }
 
-func relist(m *peer.Hquorum, list string) {
+func setMembers(m *peer.Hquorum, list string) {
 	m.Drop("--members")
 	m.Replace(m.Binary(), "--members", list)
 }
@@ -93,8 +93,8 @@ func (q quorum) create(m *peer.Hquorum, path string) {
 	q.check(err)
 }
 
-// has checks on all members whether a znode exists.
-func (q quorum) has(path string, want bool) {
+// wantZnode checks on all members whether a znode exists.
+func (q quorum) wantZnode(path string, want bool) {
 	q.Helper()
 	for _, m := range q.members {
 		c := peer.Client(q, m.Addr(), 10*time.Second)

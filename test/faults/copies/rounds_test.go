@@ -21,8 +21,9 @@ var (
 	rounds = flag.Uint64("rounds", suite.Size[uint64](2, 200), "how many rounds to run")
 )
 
-// TestRounds copies, restores, wipes and restarts members in a random order, while a client writes through each.
-func TestRounds(t *testing.T) {
+// TestRandomCopiesAndRestoresLeaveOneTree copies, restores, wipes and restarts members in a random order, while a
+// client writes through each member.
+func TestRandomCopiesAndRestoresLeaveOneTree(t *testing.T) {
 	suite.In(t, suite.Copies, suite.Sample)
 	t.Parallel()
 	for s := *seed; s < *seed+*rounds; s++ {
@@ -43,7 +44,7 @@ type round struct {
 	reads []read
 }
 
-// read is a tree that a member has served at some moment between two times.
+// read is a tree that a member served at some moment between began and ended.
 type read struct {
 	began, ended time.Time
 	names        []string // sorted
@@ -73,7 +74,7 @@ func (r *round) run() {
 		r.each(launch, m)
 		r.ready(m)
 	}
-	r.whole()
+	r.awaitAll()
 	time.Sleep(time.Duration(r.random.IntN(300)) * time.Millisecond)
 
 	// The first member keeps its disk. At least one other has data of its own, so a majority can come back.
@@ -104,9 +105,9 @@ func (r *round) run() {
 		r.each(launch, down[i])
 		time.Sleep(time.Duration(r.random.IntN(2)*r.random.IntN(4000)) * time.Millisecond)
 	}
-	poll.Until(r, time.Minute, "all members to serve and vote", r.supervise)
+	poll.Until(r, time.Minute, "all members to serve and vote", r.allServe)
 	stop()
-	r.judge(kept)
+	r.checkTrees(kept)
 }
 
 func (r *round) shuffled() (order []*peer.Hquorum) {
@@ -116,8 +117,8 @@ func (r *round) shuffled() (order []*peer.Hquorum) {
 	return order
 }
 
-// supervise reports whether all members serve. No member may end.
-func (r *round) supervise() bool {
+// allServe reports whether all members serve. It fails the test if a member has exited.
+func (r *round) allServe() bool {
 	for _, m := range r.members {
 		if !m.Alive() {
 			r.Fatalf("%s has ended; want it to stay up", m.Option("--name"))
@@ -126,9 +127,9 @@ func (r *round) supervise() bool {
 	return !slices.ContainsFunc(r.members, func(m *peer.Hquorum) bool { return !m.Serves() })
 }
 
-type silent struct{}
+type nopLogger struct{}
 
-func (silent) Printf(string, ...any) {}
+func (nopLogger) Printf(string, ...any) {}
 
 // write creates znodes through one member, each in a new session, and reads them, until done is closed.
 func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
@@ -138,7 +139,7 @@ func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
 			return
 		case <-time.After(30 * time.Millisecond):
 		}
-		c, _, err := zk.Connect([]string{address}, 4*time.Second, zk.WithLogger(silent{}))
+		c, _, err := zk.Connect([]string{address}, 4*time.Second, zk.WithLogger(nopLogger{}))
 		if err != nil {
 			continue
 		}
@@ -161,10 +162,10 @@ func (r *round) write(m *peer.Hquorum, address string, done <-chan struct{}) {
 	}
 }
 
-// judge checks that all members have one tree. It has all that kept has acknowledged, unless kept reports a loss.
-// Writes that only the other two had on their disks are gone without a trace.
-func (r *round) judge(kept *peer.Hquorum) {
-	r.whole()
+// checkTrees checks that all members have the same tree. The tree must contain every write that kept has acknowledged,
+// unless kept reports a loss. Writes that were only on the disks of the other two may vanish without a trace.
+func (r *round) checkTrees(kept *peer.Hquorum) {
+	r.awaitAll()
 	var trees [][]string
 	poll.Until(r, time.Minute, "all members to have the same tree", func() bool {
 		trees = nil
@@ -178,17 +179,17 @@ func (r *round) judge(kept *peer.Hquorum) {
 		}
 		return slices.Equal(trees[0], trees[1]) && slices.Equal(trees[0], trees[2])
 	})
-	r.judgeReads(trees[0])
+	r.checkReads(trees[0])
 	lost := missing(r.acked[kept], trees[0])
-	reported := kept.Said(wentBack)
+	reported := kept.Said(rollbackMessage)
 	r.Logf("%d znodes, %d lost; reported: %t", len(trees[0]), len(lost), reported)
 	if len(lost) > 0 && !reported {
-		r.Errorf("%q are lost; want %s to say: %s", lost, kept.Option("--name"), wentBack)
+		r.Errorf("%q are lost; want %s to say: %s", lost, kept.Option("--name"), rollbackMessage)
 	}
 }
 
-// judgeReads checks that no member has served writes that are lost, once the quorum had gone on without them.
-func (r *round) judgeReads(final []string) {
+// checkReads checks that no member served lost writes after the quorum had continued without them.
+func (r *round) checkReads(final []string) {
 	for _, old := range r.reads {
 		lost := missing(old.names, final)
 		if len(lost) == 0 {

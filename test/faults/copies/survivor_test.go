@@ -12,7 +12,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// race tries a race on new quorums, with one delay for every ten rounds.
+// race runs try on new quorums with increasing delays, once for every ten of -rounds.
 func race(t *testing.T, try func(q quorum, delay time.Duration)) {
 	t.Helper()
 	for i := range max(*rounds/10, 1) {
@@ -45,8 +45,8 @@ func TestCloneStartsFirst(t *testing.T) {
 		q.each(launch, c)
 		time.Sleep(delay)
 		q.each(launch, b, a)
-		q.whole()
-		q.has("/precious", true)
+		q.awaitAll()
+		q.wantZnode("/precious", true)
 		for _, m := range q.members {
 			if m.Said("replaces itself at its next start") {
 				q.Errorf("%s gave way after it had served; want only one copy to start", m.Option("--name"))
@@ -76,14 +76,14 @@ func TestSurvivorMoves(t *testing.T) {
 		q.each(launch, b)
 		time.Sleep(delay)
 		q.each(launch, a)
-		q.whole()
-		q.has("/precious", true)
+		q.awaitAll()
+		q.wantZnode("/precious", true)
 	})
 }
 
-// TestRehearsedSurvival runs `member survive` on one member while the others serve. It must not take over when they
-// fall silent later.
-func TestRehearsedSurvival(t *testing.T) {
+// TestRehearsedSurvivorDoesNotTakeOver runs `member survive` on one member while the others serve. It must not take
+// over when they fall silent later.
+func TestRehearsedSurvivorDoesNotTakeOver(t *testing.T) {
 	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
@@ -91,15 +91,15 @@ func TestRehearsedSurvival(t *testing.T) {
 	q.check(c.Terminate(20*time.Second), c.Command(t.Context(), "member", "survive", "--data-dir", c.DataDir()))
 	q.create(a, "/kept")
 	q.each(launch, c)
-	q.says(c, "still serves without it")
+	q.awaitLog(c, "still serves without it")
 	q.each(kill, a, b)
 	q.each(launch, c)
 	if err := c.Ready(t.Context(), 5*time.Second); err == nil {
 		t.Fatal("the survivor serves alone; want it to wait for the others")
 	}
 	q.each(launch, a, b)
-	q.whole()
-	q.has("/kept", true)
+	q.awaitAll()
+	q.wantZnode("/kept", true)
 	if aside, _ := filepath.Glob(filepath.Join(c.DataDir(), "damaged-*", "member")); len(aside) == 0 {
 		t.Error("the survivor's data is gone; want it in damaged-*")
 	}
@@ -126,8 +126,8 @@ func TestUnseenSurvivorWins(t *testing.T) {
 	q.survive(a)
 	q.each(wipe, b, c)
 	q.each(launch, a, b, c)
-	q.whole()
-	q.has("/new", true)
+	q.awaitAll()
+	q.wantZnode("/new", true)
 }
 
 // TestSurvivorKeepsLastWrite kills all members right after a write, whose commit no WAL has recorded yet.
@@ -135,12 +135,12 @@ func TestSurvivorKeepsLastWrite(t *testing.T) {
 	suite.In(t, suite.Copies, suite.RareCommits)
 	t.Parallel()
 	q := start(t)
-	leader, followers := q.whole()
+	leader, followers := q.awaitAll()
 	_, err := peer.Client(q, leader.Addr(), time.Minute).Create("/last", nil, 0, zk.WorldACL(zk.PermAll))
 	q.check(err, leader.Kill(), leader.Command(t.Context(), "check", "--data-dir", leader.DataDir()))
 	q.survive(leader)
 	q.each(wipe, followers...)
 	q.each(launch, q.members...)
-	q.whole()
-	q.has("/last", true)
+	q.awaitAll()
+	q.wantZnode("/last", true)
 }

@@ -17,10 +17,10 @@ import (
 // outage is how long firewalls reject packets and proxies are down. It is longer than any verdict takes.
 const outage = 7 * time.Second
 
-// TestFirewallsAndProxies checks that real nftables rules and a real proxy cost no live server its
+// TestFirewallsAndProxiesCostNoLiveSession checks that real nftables rules and a real proxy cost no live server its
 // session, while servers that are killed at the same time lose theirs. A proxy that carries all of
-// a server's connections is indistinguishable from the server, and hquorum must admit that mistake.
-func TestFirewallsAndProxies(t *testing.T) {
+// a server's connections is indistinguishable from the server, and hquorum must report that mistake.
+func TestFirewallsAndProxiesCostNoLiveSession(t *testing.T) {
 	suite.In(t, suite.Faults)
 	s := newSite(t, peer.HquorumOptions{Admin: true})
 	healthy, off := s.regionServer("keeps"), s.regionServer("keeps")
@@ -33,34 +33,36 @@ func TestFirewallsAndProxies(t *testing.T) {
 	meshed, sidecar := s.behindProxy(true, true)
 	killed := []*regionServer{s.regionServer("keeps"), s.regionServer("")}
 	paused := []*regionServer{s.regionServer("keeps"), s.regionServer("")}
-	s.settle()
+	s.awaitProbes()
 
 	s.signal(syscall.SIGSTOP, paused...)
-	s.inside("nft", strings.Join(rules, "; "))
+	s.runInside("nft", strings.Join(rules, "; "))
 	before.kill()
 	after.kill()
 	began := time.Now()
-	s.create(bell) // the paused servers leave the event unread
+	s.create(wakeZnode) // the paused servers leave the event unread
 	time.Sleep(time.Second)
 	s.signal(syscall.SIGUSR1, impatient...)
 	s.signal(syscall.SIGKILL, append(killed, paused...)...)
 	for _, p := range append(killed, paused...) {
-		poll.Until(t, patience, "the end of "+p.name, func() bool { return strings.HasPrefix(s.why(0, p), "crashed") })
-		t.Logf("%s %s", p.name, s.why(0, p))
+		poll.Until(t, waitLimit, "the end of "+p.name, func() bool {
+			return strings.HasPrefix(s.departureCause(0, p), "crashed")
+		})
+		t.Logf("%s %s", p.name, s.departureCause(0, p))
 	}
 	time.Sleep(outage - time.Since(began))
 	for what, p := range lives {
 		if !s.listed(p) {
-			t.Errorf("%s: got a server that %q, want it to keep its session", what, s.why(0, p))
+			t.Errorf("%s: got a server that %q, want it to keep its session", what, s.departureCause(0, p))
 		}
 	}
 
 	s.wantExpire(off, healthy)
 
 	sidecar.kill()
-	poll.Until(t, patience, "the wrong verdict", func() bool { return !s.listed(meshed) })
+	poll.Until(t, waitLimit, "the wrong verdict", func() bool { return !s.listed(meshed) })
 	sidecar.start()
-	s.wantAdmitted(meshed)
+	s.wantMistakeReported(meshed)
 	s.wantDeepCluster() // done here because a quorum of three is slow to start
 }
 
@@ -90,7 +92,7 @@ func (s *site) behindFirewalls() (all map[string]*regionServer, rules []string, 
 // behindProxy starts a region server with a proxy in its connections to the quorum, in those to its
 // own port, or in both.
 func (s *site) behindProxy(toQuorum, toPort bool) (*regionServer, *proxy) {
-	ip, quorum := s.machine()
+	ip, quorum := s.addMachine()
 	name, listen, routes := ip+":16020", ip+":16020", map[string]string{}
 	if toQuorum {
 		routes[ip+":2181"], quorum = quorum, ip+":2181"
@@ -114,37 +116,41 @@ func (s *site) signal(signal syscall.Signal, to ...*regionServer) {
 // wantExpire checks that status suggests `hquorum expire`, and that this command ends only the
 // session of a machine that is off.
 func (s *site) wantExpire(off, healthy *regionServer) {
-	poll.Until(s.T, patience, "the hint", func() bool {
-		return strings.Contains(s.look(0, "status"), "run `hquorum expire 10.")
+	poll.Until(s.T, waitLimit, "the hint", func() bool {
+		return strings.Contains(s.query(0, "status"), "run `hquorum expire 10.")
 	})
-	s.order(0, 1, "its port answers", "expire", healthy.host())
-	s.order(0, 1, `no server on "nowhere"`, "expire", "nowhere")
-	s.order(1, 0, znodeOf(off.name), "expire", off.host())
+	s.wantCommand(0, 1, "its port answers", "expire", healthy.host())
+	s.wantCommand(0, 1, `no server on "nowhere"`, "expire", "nowhere")
+	s.wantCommand(1, 0, znodeOf(off.name), "expire", off.host())
 	const ended = "its machine stopped answering; ended by root@"
-	poll.Until(s.T, patience, "who has ended it", func() bool { return strings.HasPrefix(s.why(2, off), ended) })
+	poll.Until(s.T, waitLimit, "who has ended it", func() bool {
+		return strings.HasPrefix(s.departureCause(2, off), ended)
+	})
 	if !s.listed(healthy) || s.listed(off) {
 		s.Errorf("listed: got healthy %t and off %t, want only the healthy one", s.listed(healthy), s.listed(off))
 	}
 }
 
-// wantAdmitted checks that every member admits a wrong verdict, until an operator resumes crash detection.
-func (s *site) wantAdmitted(p *regionServer) {
+// wantMistakeReported checks that every member reports a wrong verdict, until an operator resumes crash detection.
+func (s *site) wantMistakeReported(p *regionServer) {
 	const admitted = "taken for crashed by mistake"
 	for n := range s.members {
-		poll.Until(s.T, patience, "the corrected record", func() bool {
-			return strings.HasPrefix(s.why(n, p), admitted)
+		poll.Until(s.T, waitLimit, "the corrected record", func() bool {
+			return strings.HasPrefix(s.departureCause(n, p), admitted)
 		})
-		poll.Until(s.T, patience, "the problem", func() bool {
-			return strings.Contains(s.look(n, "doctor"), p.name+" was "+admitted)
+		poll.Until(s.T, waitLimit, "the problem", func() bool {
+			return strings.Contains(s.query(n, "doctor"), p.name+" was "+admitted)
 		})
 	}
-	poll.Until(s.T, patience, "the incident", func() bool { return strings.Contains(s.look(1, "incident"), admitted) })
-	s.order(0, 1, p.name, "crash-detection", "status")
-	s.order(1, 1, "not paused for /other", "crash-detection", "resume", "/other")
-	s.order(1, 0, "resumed for /hbase", "crash-detection", "resume")
-	s.order(1, 0, "Crash detection is on", "crash-detection", "status")
-	poll.Until(s.T, patience, "the end of the problem", func() bool {
-		return !strings.Contains(s.look(2, "status"), "R10")
+	poll.Until(s.T, waitLimit, "the incident", func() bool {
+		return strings.Contains(s.query(1, "incident"), admitted)
+	})
+	s.wantCommand(0, 1, p.name, "crash-detection", "status")
+	s.wantCommand(1, 1, "not paused for /other", "crash-detection", "resume", "/other")
+	s.wantCommand(1, 0, "resumed for /hbase", "crash-detection", "resume")
+	s.wantCommand(1, 0, "Crash detection is on", "crash-detection", "status")
+	poll.Until(s.T, waitLimit, "the end of the problem", func() bool {
+		return !strings.Contains(s.query(2, "status"), "R10")
 	})
 }
 
@@ -159,18 +165,18 @@ func (s *site) wantDeepCluster() {
 	}
 	leaves.Close()
 	for n, command := range [][]string{{"status"}, {"rs", "--dead"}, {"incident"}} {
-		poll.Until(s.T, patience, "the deep cluster in "+command[0], func() bool {
-			said := s.look(n, append(command, "--cluster", parent)...)
-			return strings.Contains(said, "deep") && strings.Contains(said, "exited")
+		poll.Until(s.T, waitLimit, "the deep cluster in "+command[0], func() bool {
+			output := s.query(n, append(command, "--cluster", parent)...)
+			return strings.Contains(output, "deep") && strings.Contains(output, "exited")
 		})
 	}
 	for _, m := range s.members { // on the same machine, the client address is enough to read the history
-		poll.Until(s.T, patience, "the history at "+m.Addr(), func() bool {
-			said, _ := s.hquorum("history", parent+"/rs", "-R", "--zk", m.Addr())
-			return strings.Contains(said, "(exited)")
+		poll.Until(s.T, waitLimit, "the history at "+m.Addr(), func() bool {
+			output, _ := s.hquorum("history", parent+"/rs", "-R", "--zk", m.Addr())
+			return strings.Contains(output, "(exited)")
 		})
 	}
-	if said, _ := s.hquorum("status", "--zk", s.members[2].Addr()); !strings.Contains(said, parent) {
-		s.Errorf("status --zk: got %q, want the cluster %s", said, parent)
+	if output, _ := s.hquorum("status", "--zk", s.members[2].Addr()); !strings.Contains(output, parent) {
+		s.Errorf("status --zk: got %q, want the cluster %s", output, parent)
 	}
 }

@@ -28,7 +28,7 @@ func serveOnSmallDisk(t *testing.T) (*peer.Hquorum, *peer.SmallDisk) {
 	return quorum, disk
 }
 
-// TestFullDiskIsReported fills the disk of an idle server, which lives on in the space that it has preallocated.
+// TestFullDiskIsReported fills the disk of an idle server, which keeps running in the space that it has preallocated.
 func TestFullDiskIsReported(t *testing.T) {
 	suite.In(t, suite.Faults)
 	quorum, disk := serveOnSmallDisk(t)
@@ -36,16 +36,16 @@ func TestFullDiskIsReported(t *testing.T) {
 	await := func(finding string) {
 		t.Helper()
 		poll.UntilNil(t, 30*time.Second, finding, func() error {
-			said := s.look(0, "doctor")
-			if !strings.Contains(said, finding) || !strings.Contains(said, "Free some space on the disk") {
-				return errors.New(said)
+			output := s.query(0, "doctor")
+			if !strings.Contains(output, finding) || !strings.Contains(output, "Free some space on the disk") {
+				return errors.New(output)
 			}
 			return nil
 		})
 	}
 	// Once the server's probe file exists, its writes succeed even on a full disk.
 	poll.Until(t, 30*time.Second, "the first flush of the probe", func() bool {
-		return strings.Contains(s.look(0, "quorum", "-o", "json"), `"flushMs"`)
+		return strings.Contains(s.query(0, "quorum", "-o", "json"), `"flushMs"`)
 	})
 	check(t, disk.Fill())
 	await("the disk has no space left")
@@ -53,9 +53,9 @@ func TestFullDiskIsReported(t *testing.T) {
 	await("the disk has only")
 }
 
-// TestFullDisk fills a server's data disk while clients write. The server must exit and say why.
-// Once there is space again, it must start with every acknowledged write and every session.
-func TestFullDisk(t *testing.T) {
+// TestFullDiskLosesNoWrite fills a server's data disk while clients write. The server must exit and log why. Once there
+// is space again, it must start with every acknowledged write and every session.
+func TestFullDiskLosesNoWrite(t *testing.T) {
 	suite.In(t, suite.Faults)
 	quorum, disk := serveOnSmallDisk(t)
 	reader := connect(t, quorum.Addr())

@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestCrashWithItsMember kills a region server together with the member that keeps its session.
-func TestCrashWithItsMember(t *testing.T) {
+// TestCrashIsDetectedWhenItsMemberDiesToo kills a region server together with the member that keeps its session.
+func TestCrashIsDetectedWhenItsMemberDiesToo(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	onBothStores(t, func(t *testing.T, o peer.HquorumOptions) { killWithMember(t, peer.Serve(t, 3, o)) })
 }
@@ -40,22 +40,22 @@ func killWithMember(t *testing.T, members []*peer.Hquorum) {
 	s.create("/hbase", "/hbase/rs", "/hbase/hbaseid")
 	start := func(member *peer.Hquorum) *regionServer {
 		address := peer.FreeAddress(t)
-		p, found := launchRegionServer(t, here, member.Addr(), address, address, "keeps")
+		p, found := launchRegionServer(t, localMachine, member.Addr(), address, address, "keeps")
 		s.starting = append(s.starting, found)
 		return p
 	}
 	dies, lives := start(members[0]), start(members[0])
 	start(members[1]) // shows the others that they have a network
-	s.settle()
+	s.awaitProbes()
 
 	if err := errors.Join(members[0].Kill(), dies.Process.Kill()); err != nil {
 		t.Fatal(err)
 	}
 	killed := time.Now()
-	poll.Until(t, patience, "the end of "+dies.name, func() bool { return !s.listed(dies) })
+	poll.Until(t, waitLimit, "the end of "+dies.name, func() bool { return !s.listed(dies) })
 	t.Logf("its znode was gone after %v", time.Since(killed).Round(time.Millisecond))
 	var why string
-	poll.Until(t, patience, "the cause", func() bool { why = s.why(1, dies); return why != "" })
+	poll.Until(t, waitLimit, "the cause", func() bool { why = s.departureCause(1, dies); return why != "" })
 	if t.Log(why); !strings.HasPrefix(why, "crashed") {
 		t.Errorf("got the cause %q, want a crash", why)
 	}

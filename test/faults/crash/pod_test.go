@@ -12,8 +12,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// These rules take an address. The first two stage a pod whose address vanishes at the very moment of its death: its
-// connections end, but its port never refuses a new one.
+// These nftables rules take an address. The first two simulate a pod whose address vanishes at the moment of its death:
+// its connections end, but its port never refuses a new one.
 const (
 	ignoreNew   = "input ip daddr %s tcp flags == syn drop"
 	noRoute     = "input ip daddr %s tcp flags == syn reject with icmp host-unreachable"
@@ -36,15 +36,15 @@ func TestKilledWithItsPod(t *testing.T) {
 			"gives up, with TLS": s.regionServer(tls), "gives up, keeps no lines": s.regionServer(""),
 			"lines reset": s.regionServer(resets),
 		}
-		s.settle()
+		s.awaitProbes()
 		learned := time.Now().Add(2*tlsIdleLimit + time.Second)
 
 		s.signal(syscall.SIGSTOP, frozen, lives["paused"])
-		s.create(bell) // the unread event turns the end of a connection into a reset
+		s.create(wakeZnode) // the unread event turns the end of a connection into a reset
 		s.filter(ignoreNew, plain, frozen, young)
 		s.filter(noRoute, unrouted)
 		time.Sleep(time.Second)
-		s.wantNoticed(plain, unrouted, frozen, young)
+		s.killAndWantDetected(plain, unrouted, frozen, young)
 
 		time.Sleep(time.Until(learned))
 		for _, p := range lives {
@@ -53,11 +53,11 @@ func TestKilledWithItsPod(t *testing.T) {
 			s.signal(syscall.SIGUSR1, p)
 		}
 		s.filter(ignoreNew, old)
-		s.wantNoticed(old)
+		s.killAndWantDetected(old)
 		time.Sleep(tlsIdleLimit + time.Second)
 		for what, p := range lives {
 			if !s.listed(p) {
-				t.Errorf("%s: got a server that %q; want it to keep its session", what, s.why(0, p))
+				t.Errorf("%s: got a server that %q; want it to keep its session", what, s.departureCause(0, p))
 			}
 		}
 	})
@@ -66,12 +66,12 @@ func TestKilledWithItsPod(t *testing.T) {
 // filter adds a rule for each server's address.
 func (s *site) filter(rule string, all ...*regionServer) {
 	for _, p := range all {
-		s.inside("nft", "add rule inet site "+fmt.Sprintf(rule, p.host()))
+		s.runInside("nft", "add rule inet site "+fmt.Sprintf(rule, p.host()))
 	}
 }
 
-// wantNoticed kills servers, and checks that they are known to have crashed within 5 s.
-func (s *site) wantNoticed(all ...*regionServer) {
+// killAndWantDetected kills servers, and checks that their crashes are detected within 5 s.
+func (s *site) killAndWantDetected(all ...*regionServer) {
 	s.signal(syscall.SIGKILL, all...)
 	killed := time.Now()
 	for _, p := range all {
@@ -83,13 +83,14 @@ func (s *site) wantNoticed(all ...*regionServer) {
 		s.Errorf("got the last verdict after %v; want at most 5 s", took)
 	}
 	for _, p := range all {
-		poll.Until(s.T, patience, "the crash of "+p.name, func() bool {
-			return strings.HasPrefix(s.why(0, p), "crashed")
+		poll.Until(s.T, waitLimit, "the crash of "+p.name, func() bool {
+			return strings.HasPrefix(s.departureCause(0, p), "crashed")
 		})
 	}
 }
 
-// TestCrashBeforeTheNameResolves kills a server soon after its start, while its name is unknown, as a new pod's is.
+// TestCrashBeforeTheNameResolves kills a server soon after its start, while its host name does not resolve yet, as
+// happens to a new pod.
 func TestCrashBeforeTheNameResolves(t *testing.T) {
 	suite.In(t, suite.Faults)
 	t.Setenv("GODEBUG", "netdns=go")
@@ -97,8 +98,10 @@ func TestCrashBeforeTheNameResolves(t *testing.T) {
 	s := newSite(t, peer.HquorumOptions{Admin: true})
 	s.regionServer("keeps")
 	young, _ := launchRegionServer(t, s.net, s.members[0].Addr(), unknown+":16020", s.net.IP+":16020", "keeps")
-	poll.Until(t, patience, "its znode", func() bool { return s.listed(young) })
-	s.settle()
+	poll.Until(t, waitLimit, "its znode", func() bool { return s.listed(young) })
+	s.awaitProbes()
 	s.signal(syscall.SIGKILL, young)
-	poll.Until(t, processTimeout/2, "the verdict", func() bool { return strings.HasPrefix(s.why(0, young), "crashed") })
+	poll.Until(t, processTimeout/2, "the verdict", func() bool {
+		return strings.HasPrefix(s.departureCause(0, young), "crashed")
+	})
 }

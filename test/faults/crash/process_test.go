@@ -24,21 +24,21 @@ import (
 )
 
 const (
-	// asProcess is the environment variable that makes this program look like a region server to the
+	// regionServerEnv is the environment variable that makes this program look like a region server to the
 	// quorum. Its words are the quorum's address, the address in the server's znode, and the address
 	// to listen on. With a fourth word, the process keeps connections to its port open, as HBase does.
 	// If that word is a duration, it closes them after that time, as HBase does where it requires TLS.
-	asProcess = "HQUORUM_TEST_PROCESS"
-	// resets is a fourth word with which SIGUSR1 resets those connections, as a device in between may do.
+	regionServerEnv = "HQUORUM_TEST_PROCESS"
+	// resets is a value of the fourth word. It makes SIGUSR1 reset those connections, as a middlebox may do.
 	resets = "resets"
 	// processTimeout is a session timeout much longer than it takes to detect a crash.
 	processTimeout = time.Minute
 )
 
-// TestMain acts as a region server instead of running the tests if asProcess is set.
+// TestMain acts as a region server instead of running the tests if regionServerEnv is set.
 func TestMain(m *testing.M) {
-	if what := strings.Fields(os.Getenv(asProcess)); len(what) >= 3 {
-		if err := beProcess(what[0], what[1], what[2], strings.Join(what[3:], "")); err != nil {
+	if what := strings.Fields(os.Getenv(regionServerEnv)); len(what) >= 3 {
+		if err := runFakeRegionServer(what[0], what[1], what[2], strings.Join(what[3:], "")); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func beProcess(quorum, name, listen, keeps string) error {
+func runFakeRegionServer(quorum, name, listen, keeps string) error {
 	l, err := (&net.ListenConfig{KeepAlive: -1}).Listen(context.Background(), "tcp", listen)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func beProcess(quorum, name, listen, keeps string) error {
 			break
 		}
 	}
-	if _, _, _, err := client.ExistsW(bell); err != nil {
+	if _, _, _, err := client.ExistsW(wakeZnode); err != nil {
 		return err
 	}
 	if _, err := client.Create(znodeOf(name), nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
@@ -77,7 +77,7 @@ func beProcess(quorum, name, listen, keeps string) error {
 	}
 }
 
-// hold keeps a connection to the port for as long as the fourth word of asProcess says.
+// hold keeps an accepted connection open for as long as the fourth word of regionServerEnv specifies.
 func hold(c *net.TCPConn, keeps string) {
 	defer c.Close()
 	limit, err := time.ParseDuration(keeps)
@@ -94,8 +94,8 @@ func hold(c *net.TCPConn, keeps string) {
 	}
 }
 
-// bell is a znode that every process watches. Creating it makes the quorum send each of them a packet.
-const bell = "/bell"
+// wakeZnode is a znode that every process watches. Creating it makes the quorum send each of them a packet.
+const wakeZnode = "/bell"
 
 // dialerAs returns a dialer that connects from the host of address. SIGUSR1 closes the connection,
 // like a client that gives up waiting.
@@ -130,8 +130,8 @@ type regionServer struct {
 	name string
 }
 
-// here is the test's own machine.
-var here = new(lab.Machine)
+// localMachine is the test's own machine.
+var localMachine = new(lab.Machine)
 
 // startRegionServer starts a region server, and waits until the quorum has connected to its port.
 func startRegionServer(t *testing.T, quorum, name, listen string, on *lab.Machine) *regionServer {
@@ -141,12 +141,12 @@ func startRegionServer(t *testing.T, quorum, name, listen string, on *lab.Machin
 	return p
 }
 
-// launchRegionServer starts a region server with words as the value of asProcess. found waits until
+// launchRegionServer starts a region server with words as the value of regionServerEnv. found waits until
 // the quorum has connected to its port.
 func launchRegionServer(t *testing.T, on *lab.Machine, words ...string) (p *regionServer, found func()) {
 	t.Helper()
 	p = &regionServer{on.Command(os.Args[0]), words[1]}
-	p.Env = append(os.Environ(), asProcess+"="+strings.Join(words, " "))
+	p.Env = append(os.Environ(), regionServerEnv+"="+strings.Join(words, " "))
 	out, err := p.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -167,9 +167,9 @@ func launchRegionServer(t *testing.T, on *lab.Machine, words ...string) (p *regi
 	}
 }
 
-// TestCrashedProcesses lets several region servers fall silent. Only those whose processes are gone
-// may lose their sessions at once.
-func TestCrashedProcesses(t *testing.T) {
+// TestOnlyCrashedProcessesLoseTheirSessions lets several region servers fall silent. Only those whose processes are
+// gone may lose their sessions at once.
+func TestOnlyCrashedProcessesLoseTheirSessions(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	t.Run("on one machine", func(t *testing.T) { crashProcesses(t, "127.0.0.1", nil) })
 	t.Run("with containers", func(t *testing.T) {
@@ -191,11 +191,11 @@ func crashProcesses(t *testing.T, host string, containers []*lab.Machine) {
 	}
 	start := func() *regionServer {
 		address := peer.FreeAddress(t)
-		return startRegionServer(t, quorum.Addr(), address, address, here)
+		return startRegionServer(t, quorum.Addr(), address, address, localMachine)
 	}
 	killed, stopped := start(), start()
 	behind := peer.FreeAddress(t)
-	forwarded := startRegionServer(t, quorum.Addr(), forward(t, behind), behind, here)
+	forwarded := startRegionServer(t, quorum.Addr(), forward(t, behind), behind, localMachine)
 	lost := []*regionServer{killed}
 	lives := []*regionServer{start(), stopped, forwarded}
 	if containers != nil {
@@ -229,7 +229,7 @@ func crashProcesses(t *testing.T, host string, containers []*lab.Machine) {
 		return there
 	}
 	for _, p := range lost {
-		poll.Until(t, patience, "the end of "+p.name, func() bool { return !names()[path.Base(znodeOf(p.name))] })
+		poll.Until(t, waitLimit, "the end of "+p.name, func() bool { return !names()[path.Base(znodeOf(p.name))] })
 	}
 	if took := time.Since(began); took > processTimeout/2 {
 		t.Errorf("they ended after %v", took)

@@ -41,7 +41,7 @@ func newSite(t *testing.T, o peer.HquorumOptions) *site {
 	s.members = peer.Serve(t, 3, o)
 	s.client = connect(t, s.members[0].Addr())
 	s.create("/hbase", "/hbase/rs", "/hbase/hbaseid")
-	s.inside("nft", `add table inet site; add chain inet site input { type filter hook input priority 0; }; `+
+	s.runInside("nft", `add table inet site; add chain inet site input { type filter hook input priority 0; }; `+
 		`add chain inet site output { type filter hook output priority 0; }`)
 	return s
 }
@@ -55,40 +55,40 @@ func (s *site) create(paths ...string) {
 	}
 }
 
-// inside runs a command in the namespace.
-func (s *site) inside(command ...string) {
+// runInside runs a command in the namespace.
+func (s *site) runInside(command ...string) {
 	s.Helper()
-	said, err := s.net.Command(command...).CombinedOutput()
+	output, err := s.net.Command(command...).CombinedOutput()
 	if err != nil {
-		s.Fatalf("%q failed: %v: %s", command, err, said)
+		s.Fatalf("%q failed: %v: %s", command, err, output)
 	}
 }
 
-// machine adds an IP address to the namespace. It returns that address, and the member that a
+// addMachine adds an IP address to the namespace. It returns that address, and the member that a
 // server there should connect to.
-func (s *site) machine() (ip, member string) {
+func (s *site) addMachine() (ip, member string) {
 	s.machines++
 	ip = fmt.Sprintf("%s%02d", s.net.IP, s.machines) // from x.y.z.101 on
-	s.inside("ip", "addr", "add", ip+"/32", "dev", "eth0")
+	s.runInside("ip", "addr", "add", ip+"/32", "dev", "eth0")
 	return ip, s.members[s.machines%len(s.members)].Addr()
 }
 
 // regionServer starts a region server on its own machine. Unless keeps is empty, the server keeps
 // connections to its port open.
 func (s *site) regionServer(keeps string) *regionServer {
-	ip, member := s.machine()
+	ip, member := s.addMachine()
 	return s.launch(member, ip+":16020", ip+":16020", keeps)
 }
 
-// launch starts a region server with words as the value of asProcess.
+// launch starts a region server with words as the value of regionServerEnv.
 func (s *site) launch(words ...string) *regionServer {
 	p, found := launchRegionServer(s.T, s.net, words...)
 	s.starting = append(s.starting, found)
 	return p
 }
 
-// settle waits until every member has found the port of every region server.
-func (s *site) settle() {
+// awaitProbes waits until every member has found the port of every region server.
+func (s *site) awaitProbes() {
 	for _, found := range s.starting {
 		found()
 	}
@@ -127,7 +127,7 @@ func (p *proxy) start() {
 		p.site.Fatal(err)
 	}
 	for _, port := range p.ports {
-		poll.Until(p.site.T, patience, "a proxy at "+port, func() bool {
+		poll.Until(p.site.T, waitLimit, "a proxy at "+port, func() bool {
 			listed, _ := p.site.net.Command("ss", "-Hltn", "src", port).Output()
 			return len(listed) > 0
 		})
@@ -150,35 +150,35 @@ func (s *site) listed(p *regionServer) bool {
 }
 
 // hquorum runs a command, and returns its output and exit code.
-func (s *site) hquorum(args ...string) (said string, code int) {
+func (s *site) hquorum(args ...string) (output string, code int) {
 	cmd := exec.Command(s.members[0].Binary(), args...)
 	cmd.Env = []string{}
 	out, _ := cmd.CombinedOutput() // the exit code reports a failure
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// look runs a command against the admin address of the nth member.
-func (s *site) look(n int, args ...string) string {
+// query runs a command against the admin address of the nth member.
+func (s *site) query(n int, args ...string) string {
 	time.Sleep(100 * time.Millisecond) // callers poll, and must not keep the servers busy
-	said, _ := s.hquorum(append(args, "--admin", "http://"+s.members[n].AdminAddr())...)
-	return strings.Join(strings.Fields(said), " ") // long lines are wrapped
+	output, _ := s.hquorum(append(args, "--admin", "http://"+s.members[n].AdminAddr())...)
+	return strings.Join(strings.Fields(output), " ") // long lines are wrapped
 }
 
-// order runs a command on the data directory of the nth member, and checks its exit code and part of its output.
-func (s *site) order(n, code int, says string, args ...string) {
+// wantCommand runs a command on the data directory of the nth member, and checks its exit code and part of its output.
+func (s *site) wantCommand(n, code int, says string, args ...string) {
 	s.Helper()
-	said, got := s.hquorum(append(args, "--data-dir", s.members[n].DataDir())...)
-	if got != code || !strings.Contains(said, says) {
-		s.Errorf("hquorum %q: got exit code %d and %q, want %d and %q", args, got, said, code, says)
+	output, got := s.hquorum(append(args, "--data-dir", s.members[n].DataDir())...)
+	if got != code || !strings.Contains(output, says) {
+		s.Errorf("hquorum %q: got exit code %d and %q, want %d and %q", args, got, output, code, says)
 	}
 }
 
-// why returns the nth member's explanation of why a region server left, or "" if it has not left.
-func (s *site) why(n int, p *regionServer) string {
+// departureCause returns the nth member's explanation of why a region server left, or "" if it has not left.
+func (s *site) departureCause(n int, p *regionServer) string {
 	var dead struct {
 		Rows []struct{ Path, Explanation string }
 	}
-	_ = json.Unmarshal([]byte(s.look(n, "rs", "--dead", "-o", "json")), &dead) // no rows after an error
+	_ = json.Unmarshal([]byte(s.query(n, "rs", "--dead", "-o", "json")), &dead) // no rows after an error
 	for _, row := range dead.Rows {
 		if row.Path == znodeOf(p.name) {
 			return row.Explanation

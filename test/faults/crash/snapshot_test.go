@@ -156,8 +156,8 @@ func TestSnapshotRestoreKilled(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		poll.Until(t, patience, "the old keys to go", func() bool { return anew(before.Header.Revision) })
-		poll.Until(t, patience, fmt.Sprintf("%d keys", at), func() bool { return count() >= at })
+		poll.Until(t, waitLimit, "the old keys to go", func() bool { return anew(before.Header.Revision) })
+		poll.Until(t, waitLimit, fmt.Sprintf("%d keys", at), func() bool { return count() >= at })
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}

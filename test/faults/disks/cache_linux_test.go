@@ -30,13 +30,13 @@ type cachedDisk struct {
 	fs.Inode
 	device string // the FUSE file
 	dir    string // where its file system is mounted
-	kind   string // of that file system
+	kind   string // the type of that file system
 
-	mu      sync.Mutex
-	image   *os.File
-	life    int         // counts the power cuts; a file that was opened in an earlier life fails
-	unsure  []overwrite // since the last flush, in order
-	failing func()      // if set, the next flush with pending writes calls it first
+	mu        sync.Mutex
+	image     *os.File
+	powerCuts int         // a file handle that was opened before the last power cut fails
+	unflushed []overwrite // the writes since the last flush, in order
+	onFlush   func()      // if set, the next flush with pending writes calls it first
 }
 
 // overwrite holds a sector's content from before a write.
@@ -88,7 +88,7 @@ func (d *cachedDisk) unmount() error {
 	if _, err := run("umount", d.dir); err != nil {
 		return err
 	}
-	return poll.For(context.Background(), patience, "the end of the loop device", func(context.Context) error {
+	return poll.For(context.Background(), waitLimit, "the end of the loop device", func(context.Context) error {
 		devices, err := run("losetup", "--associated", d.device)
 		if devices != "" {
 			return errors.New(devices)
@@ -112,16 +112,16 @@ func (d *cachedDisk) cutPower(seed uint64) (err error) {
 	fail := sync.OnceFunc(func() {
 		random := rand.New(rand.NewPCG(seed, 0))
 		lost := pick(random, []float64{0.02, 0.5, 1})
-		for _, w := range slices.Backward(d.unsure) {
+		for _, w := range slices.Backward(d.unflushed) {
 			if random.Float64() < lost && err == nil {
 				_, err = d.image.WriteAt(w.before, w.at)
 			}
 		}
-		d.life, d.unsure, d.failing = d.life+1, nil, nil
+		d.powerCuts, d.unflushed, d.onFlush = d.powerCuts+1, nil, nil
 		close(done)
 	})
 	d.mu.Lock()
-	d.failing = fail
+	d.onFlush = fail
 	d.mu.Unlock()
 	select {
 	case <-done:
@@ -143,27 +143,27 @@ func (d *cachedDisk) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrO
 func (d *cachedDisk) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return &cable{d, d.life}, fuse.FOPEN_DIRECT_IO, 0
+	return &diskHandle{d, d.powerCuts}, fuse.FOPEN_DIRECT_IO, 0
 }
 
-// cable is an open file handle of the disk.
-type cable struct {
-	disk *cachedDisk
-	life int
+// diskHandle is an open file handle of the disk.
+type diskHandle struct {
+	disk      *cachedDisk
+	powerCuts int
 }
 
 // use calls do unless the power has failed.
-func (c *cable) use(do func(d *cachedDisk) error) syscall.Errno {
+func (c *diskHandle) use(do func(d *cachedDisk) error) syscall.Errno {
 	c.disk.mu.Lock()
 	defer c.disk.mu.Unlock()
-	if c.life != c.disk.life || do(c.disk) != nil || c.life != c.disk.life {
+	if c.powerCuts != c.disk.powerCuts || do(c.disk) != nil || c.powerCuts != c.disk.powerCuts {
 		return syscall.EIO
 	}
 	return 0
 }
 
 // Read implements fs.FileReader.
-func (c *cable) Read(_ context.Context, b []byte, at int64) (fuse.ReadResult, syscall.Errno) {
+func (c *diskHandle) Read(_ context.Context, b []byte, at int64) (fuse.ReadResult, syscall.Errno) {
 	b = b[:max(min(int64(len(b)), diskSize-at), 0)]
 	return fuse.ReadResultData(b), c.use(func(d *cachedDisk) error {
 		_, err := d.image.ReadAt(b, at)
@@ -172,14 +172,14 @@ func (c *cable) Read(_ context.Context, b []byte, at int64) (fuse.ReadResult, sy
 }
 
 // Write implements fs.FileWriter.
-func (c *cable) Write(_ context.Context, b []byte, at int64) (uint32, syscall.Errno) {
+func (c *diskHandle) Write(_ context.Context, b []byte, at int64) (uint32, syscall.Errno) {
 	return uint32(len(b)), c.use(func(d *cachedDisk) error {
 		before := make([]byte, len(b))
 		if _, err := d.image.ReadAt(before, at); err != nil {
 			return err
 		}
 		for i := 0; i < len(b); i += sector {
-			d.unsure = append(d.unsure, overwrite{at + int64(i), before[i:min(i+sector, len(b))]})
+			d.unflushed = append(d.unflushed, overwrite{at + int64(i), before[i:min(i+sector, len(b))]})
 		}
 		_, err := d.image.WriteAt(b, at)
 		return err
@@ -187,12 +187,12 @@ func (c *cable) Write(_ context.Context, b []byte, at int64) (uint32, syscall.Er
 }
 
 // Fsync implements fs.FileFsyncer. The loop device calls it to flush the cache.
-func (c *cable) Fsync(context.Context, uint32) syscall.Errno {
+func (c *diskHandle) Fsync(context.Context, uint32) syscall.Errno {
 	return c.use(func(d *cachedDisk) error {
-		if d.failing != nil && len(d.unsure) > 0 {
-			d.failing()
+		if d.onFlush != nil && len(d.unflushed) > 0 {
+			d.onFlush()
 		}
-		d.unsure = nil
+		d.unflushed = nil
 		return nil
 	})
 }

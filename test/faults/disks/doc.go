@@ -1,3 +1,3 @@
 // Package disks tests real servers on disks that flip bits, truncate files and lose power. A server
-// must either answer with the right data, or stop and say what to do.
+// must either answer with the right data, or exit with advice for the operator.
 package disks

@@ -28,8 +28,8 @@ var (
 // roundsPerTemplate is the number of rounds after which a quorum gets more writes, and so different files.
 const roundsPerTemplate = 25
 
-// TestFlips damages one file of a stopped server, and starts the quorum. That server must either
-// serve the right data, or exit and say what to do. The other members must serve the right data.
+// TestFlips damages one file of a stopped server, and starts the quorum. That server must either serve the right data,
+// or exit with advice for the operator. The other members must serve the right data.
 func TestFlips(t *testing.T) {
 	suite.In(t, suite.Flips, suite.Sample)
 	worlds := []struct {
@@ -41,7 +41,7 @@ func TestFlips(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(*seed, uint64(i)))
-			q := &flipped{t: t, random: random, servers: startQuorum(t, w.size), killed: w.killed, want: tree{}}
+			q := &flipQuorum{t: t, random: random, servers: startQuorum(t, w.size), killed: w.killed, want: tree{}}
 			outcomes := map[string]int{}
 			for round := range (*flips + len(worlds) - 1 - i) / len(worlds) {
 				if round%roundsPerTemplate == 0 {
@@ -57,8 +57,8 @@ func TestFlips(t *testing.T) {
 	}
 }
 
-// flipped is a quorum whose directories are damaged again and again.
-type flipped struct {
+// flipQuorum is a quorum whose directories are damaged again and again.
+type flipQuorum struct {
 	t       *testing.T
 	random  *rand.Rand
 	servers []*peer.Hquorum
@@ -77,17 +77,17 @@ func copyDir(from, to string) error {
 }
 
 // reset kills all servers, and restores their data directories from the templates.
-func (q *flipped) reset() {
+func (q *flipQuorum) reset() {
 	each(q.t, q.servers, (*peer.Hquorum).Kill)
 	each(q.t, q.servers, func(s *peer.Hquorum) error { return copyDir(template(s), s.DataDir()) })
 }
 
 // makeTemplate writes to the quorum, stops it, and saves its directories as templates.
-func (q *flipped) makeTemplate(generation int) {
+func (q *flipQuorum) makeTemplate(generation int) {
 	if generation > 0 {
 		q.reset()
 		each(q.t, q.servers, (*peer.Hquorum).Launch)
-		each(q.t, q.servers, func(s *peer.Hquorum) error { return s.Ready(q.t.Context(), patience) })
+		each(q.t, q.servers, func(s *peer.Hquorum) error { return s.Ready(q.t.Context(), waitLimit) })
 	}
 	conn := peer.Client(q.t, q.servers[0].Addr(), 10*time.Second)
 	defer conn.Close()
@@ -96,7 +96,7 @@ func (q *flipped) makeTemplate(generation int) {
 	}
 	end := (*peer.Hquorum).Kill
 	if !q.killed {
-		end = func(s *peer.Hquorum) error { return s.Terminate(patience) }
+		end = func(s *peer.Hquorum) error { return s.Terminate(waitLimit) }
 	}
 	each(q.t, q.servers, end)
 	each(q.t, q.servers, func(s *peer.Hquorum) error {
@@ -105,7 +105,7 @@ func (q *flipped) makeTemplate(generation int) {
 }
 
 // write changes the tree. The second generation writes enough for pages, and for a compaction in etcd.
-func (q *flipped) write(conn *zk.Conn, generation int) error {
+func (q *flipQuorum) write(conn *zk.Conn, generation int) error {
 	for _, path := range []string{"/t", "/large", "/hbase", "/hbase/rs"} {
 		if err := ensure(conn, path, ""); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (q *flipped) write(conn *zk.Conn, generation int) error {
 	for i := range 200 {
 		if i%50 == 0 { // such a znode makes a single server flush its journal to etcd
 			name := fmt.Sprintf("/hbase/rs/%d-%d", generation, i)
-			if _, err := conn.Create(name, nil, zk.FlagEphemeral, everybody); err != nil {
+			if _, err := conn.Create(name, nil, zk.FlagEphemeral, openACL); err != nil {
 				return err
 			}
 		}
@@ -134,7 +134,7 @@ func (q *flipped) write(conn *zk.Conn, generation int) error {
 }
 
 // change creates, changes or deletes a znode.
-func (q *flipped) change(conn *zk.Conn, path string) (err error) {
+func (q *flipQuorum) change(conn *zk.Conn, path string) (err error) {
 	data := strings.Repeat(fmt.Sprint(q.random.Uint32()), 1+q.random.IntN(1+q.random.IntN(300)))
 	_, exists := q.want[path]
 	switch q.want[path] = data; {
@@ -149,7 +149,7 @@ func (q *flipped) change(conn *zk.Conn, path string) (err error) {
 }
 
 // round damages one server, and returns the outcome.
-func (q *flipped) round(number int) (outcome string) {
+func (q *flipQuorum) round(number int) (outcome string) {
 	q.reset()
 	victim := pick(q.random, q.servers)
 	d, err := chooseDamage(q.random, victim.DataDir())
@@ -160,13 +160,13 @@ func (q *flipped) round(number int) (outcome string) {
 		q.t.Fatal(err)
 	}
 	each(q.t, q.servers, (*peer.Hquorum).Launch)
-	refused, err := q.judge(victim)
+	refused, err := q.checkServers(victim)
 	if refused && err == nil { // systemd would restart it
 		each(q.t, []*peer.Hquorum{victim}, (*peer.Hquorum).Launch)
-		refused, err = q.judge(victim)
+		refused, err = q.checkServers(victim)
 	}
 	if !refused && err == nil && d.kind == "history" {
-		err = askHistory(q.t.Context(), victim) // it may leave out what it cannot read
+		err = runHistory(q.t.Context(), victim) // it may leave out what it cannot read
 	}
 	switch {
 	case err != nil:
@@ -180,20 +180,20 @@ func (q *flipped) round(number int) (outcome string) {
 	return d.kind + " right"
 }
 
-// judge checks all servers before and after a write. Only the victim may refuse to serve.
-func (q *flipped) judge(victim *peer.Hquorum) (refused bool, err error) {
+// checkServers checks all servers before and after a write. Only the victim may refuse to serve.
+func (q *flipQuorum) checkServers(victim *peer.Hquorum) (refused bool, err error) {
 	for _, write := range []bool{false, true, false} {
 		for _, s := range q.servers {
 			if write {
-				err = ask(q.t.Context(), s, func(conn *zk.Conn) error {
+				err = withClient(q.t.Context(), s, func(conn *zk.Conn) error {
 					_, err := conn.Set("/hbase", []byte(s.Addr()), -1)
 					return err
 				})
 			} else {
-				err = q.judgeTree(s)
+				err = q.checkTree(s)
 			}
-			if errors.Is(err, errEnded) && s == victim {
-				refused, err = true, judgeRefusal(s)
+			if errors.Is(err, errExited) && s == victim {
+				refused, err = true, checkRefusal(s)
 			}
 			if err != nil {
 				return refused, fmt.Errorf("%s (the damaged one: %v): %w", s.Name, s == victim, err)
@@ -203,7 +203,7 @@ func (q *flipped) judge(victim *peer.Hquorum) (refused bool, err error) {
 	return refused, nil
 }
 
-func (q *flipped) judgeTree(s *peer.Hquorum) error {
+func (q *flipQuorum) checkTree(s *peer.Hquorum) error {
 	got, err := readTree(q.t.Context(), s)
 	if err != nil || maps.Equal(got, q.want) {
 		return err
@@ -211,13 +211,13 @@ func (q *flipped) judgeTree(s *peer.Hquorum) error {
 	return errors.Join(fmt.Errorf("wrong data: %d znodes, want %d", len(got), len(q.want)), got.lacks(q.want))
 }
 
-// advice matches a message that says what to do.
+// advice matches an error message that names a way to recover.
 var advice = regexp.MustCompile(`snapshot restore|member remove|--restored`)
 
-// judgeRefusal checks that a server has exited with code 1 and advice, and without a panic.
-func judgeRefusal(s *peer.Hquorum) error {
+// checkRefusal checks that a server has exited with code 1 and advice, and without a panic.
+func checkRefusal(s *peer.Hquorum) error {
 	var exit *exec.ExitError
-	if err := s.Wait(patience); !errors.As(err, &exit) || exit.ExitCode() != 1 || s.Said("goroutine ") {
+	if err := s.Wait(waitLimit); !errors.As(err, &exit) || exit.ExitCode() != 1 || s.Said("goroutine ") {
 		return fmt.Errorf("it ends with %w; want exit code 1, without a panic", err)
 	}
 	if last := s.LogTail(1); !advice.MatchString(last) {

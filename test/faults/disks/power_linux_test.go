@@ -33,8 +33,9 @@ func needLoopDevices(t *testing.T) {
 	}
 }
 
-// TestCacheIsLost shows that the disk of TestPowerCuts keeps what was flushed, and loses what was not.
-func TestCacheIsLost(t *testing.T) {
+// TestPowerCutLosesOnlyUnflushedWrites shows that the disk of TestPowerCuts keeps what was flushed, and loses what was
+// not.
+func TestPowerCutLosesOnlyUnflushedWrites(t *testing.T) {
 	suite.In(t, suite.Disks)
 	needLoopDevices(t)
 	d := newCachedDisk(t, "ext4", filepath.Join(t.TempDir(), "disk"))
@@ -72,7 +73,9 @@ func TestPowerCuts(t *testing.T) {
 	for _, kind := range []string{"ext4", "xfs"} {
 		for _, size := range []int{1, 3} {
 			t.Run(fmt.Sprintf("%d on %s", size, kind), func(t *testing.T) {
-				q := &powered{t: t, random: rand.New(rand.NewPCG(*seed, uint64(size))), servers: startQuorum(t, size)}
+				q := &powerQuorum{
+					t: t, random: rand.New(rand.NewPCG(*seed, uint64(size))), servers: startQuorum(t, size),
+				}
 				each(t, q.servers, (*peer.Hquorum).Kill)
 				for _, s := range q.servers {
 					q.disks = append(q.disks, newCachedDisk(t, kind, s.DataDir()))
@@ -89,8 +92,8 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// powered is a quorum with a disk for each server.
-type powered struct {
+// powerQuorum is a quorum with a disk for each server.
+type powerQuorum struct {
 	t       *testing.T
 	random  *rand.Rand
 	servers []*peer.Hquorum
@@ -101,7 +104,7 @@ type powered struct {
 	writes int
 }
 
-func (q *powered) round(number int) {
+func (q *powerQuorum) round(number int) {
 	if number%4 == 0 {
 		q.cutFirstStart()
 	} else {
@@ -115,7 +118,7 @@ func (q *powered) round(number int) {
 	for _, s := range q.servers {
 		got, err := readTree(q.t.Context(), s)
 		if err == nil {
-			err = errors.Join(got.lacks(q.want), askHistory(q.t.Context(), s))
+			err = errors.Join(got.lacks(q.want), runHistory(q.t.Context(), s))
 		}
 		if err != nil {
 			q.t.Fatalf("seed %d, round %d, %s: %v; its log ends with\n%s", *seed, number, s.Name, err, s.LogTail(8))
@@ -124,7 +127,7 @@ func (q *powered) round(number int) {
 }
 
 // cutFirstStart wipes the disks, and cuts the power during the first start.
-func (q *powered) cutFirstStart() {
+func (q *powerQuorum) cutFirstStart() {
 	each(q.t, q.servers, (*peer.Hquorum).Kill)
 	each(q.t, q.servers, func(s *peer.Hquorum) error {
 		_, err := run("sh", "-c", `rm -rf "$0"/* && sync -f "$0"`, s.DataDir())
@@ -135,7 +138,7 @@ func (q *powered) cutFirstStart() {
 	q.cutWithin(400 * time.Millisecond)
 }
 
-func (q *powered) cutWrites(round int) {
+func (q *powerQuorum) cutWrites(round int) {
 	ctx, stop := context.WithCancel(q.t.Context())
 	var writing sync.WaitGroup
 	defer writing.Wait()
@@ -143,7 +146,7 @@ func (q *powered) cutWrites(round int) {
 	for i, size := range []int{10, 3000, 200_000} {
 		s := q.servers[i%len(q.servers)]
 		writing.Go(func() {
-			_ = askOnce(s, func(conn *zk.Conn) error { // the power cut makes it fail
+			_ = withClientOnce(s, func(conn *zk.Conn) error { // the power cut makes it fail
 				return q.write(ctx, conn, fmt.Sprintf("/t/%d-%d-", round, i), size)
 			})
 		})
@@ -152,7 +155,7 @@ func (q *powered) cutWrites(round int) {
 }
 
 // write creates znodes at no more than about a megabyte per second, and records the acknowledged ones.
-func (q *powered) write(ctx context.Context, conn *zk.Conn, prefix string, size int) error {
+func (q *powerQuorum) write(ctx context.Context, conn *zk.Conn, prefix string, size int) error {
 	err := ensure(conn, "/t", "")
 	for n := 0; err == nil && ctx.Err() == nil; n++ {
 		path := fmt.Sprint(prefix, n)
@@ -169,7 +172,7 @@ func (q *powered) write(ctx context.Context, conn *zk.Conn, prefix string, size 
 }
 
 // cutWithin cuts the power of all servers at a random moment, and brings it back.
-func (q *powered) cutWithin(limit time.Duration) {
+func (q *powerQuorum) cutWithin(limit time.Duration) {
 	time.Sleep(time.Duration(q.random.Int64N(int64(limit))))
 	errs := make([]error, len(q.disks))
 	var cutting sync.WaitGroup

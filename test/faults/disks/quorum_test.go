@@ -15,10 +15,10 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// patience is how long anything may take before it counts as a hang.
-const patience = time.Minute
+// waitLimit is how long anything may take before it counts as a hang.
+const waitLimit = time.Minute
 
-var everybody = zk.WorldACL(zk.PermAll)
+var openACL = zk.WorldACL(zk.PermAll)
 
 func TestMain(m *testing.M) {
 	lab.EnterDisk()
@@ -34,7 +34,7 @@ func startQuorum(t *testing.T, size int) []*peer.Hquorum {
 func startWith(t *testing.T, size int, options peer.HquorumOptions) []*peer.Hquorum {
 	t.Helper()
 	servers := peer.Serve(t, size, options)
-	t.Cleanup(func() { each(t, servers, (*peer.Hquorum).Kill) }) // a damaged server need not stop in order
+	t.Cleanup(func() { each(t, servers, (*peer.Hquorum).Kill) }) // a damaged server need not stop cleanly
 	return servers
 }
 
@@ -53,28 +53,28 @@ func connect(s *peer.Hquorum) (*zk.Conn, error) {
 	return conn, err
 }
 
-// errEnded means that the server's process has exited.
-var errEnded = errors.New("the server has ended")
+// errExited means that the server's process has exited.
+var errExited = errors.New("the server has ended")
 
-// ask calls do with a client of s until it succeeds or the server exits.
-func ask(ctx context.Context, s *peer.Hquorum, do func(*zk.Conn) error) error {
-	for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+// withClient calls do with a client of s until it succeeds or the server exits.
+func withClient(ctx context.Context, s *peer.Hquorum, do func(*zk.Conn) error) error {
+	for end := time.Now().Add(waitLimit); ; time.Sleep(50 * time.Millisecond) {
 		err := s.Ready(ctx, time.Until(end))
 		if err == nil {
-			err = askOnce(s, do)
+			err = withClientOnce(s, do)
 		}
 		switch {
 		case err == nil:
 			return nil
 		case !s.Alive():
-			return errEnded
+			return errExited
 		case time.Now().After(end):
-			return fmt.Errorf("it neither answers nor ends within %v: %w", patience, err)
+			return fmt.Errorf("it neither answers nor ends within %v: %w", waitLimit, err)
 		}
 	}
 }
 
-func askOnce(s *peer.Hquorum, do func(*zk.Conn) error) error {
+func withClientOnce(s *peer.Hquorum, do func(*zk.Conn) error) error {
 	conn, err := connect(s)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ type tree map[string]string
 
 // readTree returns a server's current tree, which is empty if /t does not exist.
 func readTree(ctx context.Context, s *peer.Hquorum) (all tree, err error) {
-	err = ask(ctx, s, func(conn *zk.Conn) error {
+	err = withClient(ctx, s, func(conn *zk.Conn) error {
 		all = tree{}
 		if _, err := conn.Sync("/"); err != nil {
 			return err
@@ -121,15 +121,15 @@ func (got tree) lacks(want tree) error {
 
 // ensure creates a znode unless it exists.
 func ensure(conn *zk.Conn, path, data string) error {
-	if _, err := conn.Create(path, []byte(data), 0, everybody); !errors.Is(err, zk.ErrNodeExists) {
+	if _, err := conn.Create(path, []byte(data), 0, openACL); !errors.Is(err, zk.ErrNodeExists) {
 		return err
 	}
 	return nil
 }
 
-// askHistory runs `hquorum history` for /t.
-func askHistory(ctx context.Context, s *peer.Hquorum) error {
-	return s.Command(ctx, "history", "/t", "--admin", "http://"+s.AdminAddr(), "--timeout", patience.String())
+// runHistory runs `hquorum history` for /t.
+func runHistory(ctx context.Context, s *peer.Hquorum) error {
+	return s.Command(ctx, "history", "/t", "--admin", "http://"+s.AdminAddr(), "--timeout", waitLimit.String())
 }
 
 // run runs a program, and returns its output.

@@ -27,7 +27,7 @@ var balance = tree{"/t/balance": "amount=1000"}
 
 func writeBalance(t *testing.T, s *peer.Hquorum) {
 	t.Helper()
-	err := ask(t.Context(), s, func(conn *zk.Conn) error {
+	err := withClient(t.Context(), s, func(conn *zk.Conn) error {
 		return errors.Join(ensure(conn, "/t", ""), ensure(conn, "/t/balance", balance["/t/balance"]))
 	})
 	if err != nil {
@@ -47,7 +47,7 @@ func flipBalance(t *testing.T, p *peer.Process, dir string) {
 		}
 		return bytes.Contains(db, []byte(value))
 	}
-	poll.Until(t, patience, "the balance in the database", func() bool {
+	poll.Until(t, waitLimit, "the balance in the database", func() bool {
 		return holds("amount=1000") || holds("amount=9000")
 	})
 	if err := p.FlipBits(path, "amount=1000", len("amount="), 8); err != nil {
@@ -65,20 +65,20 @@ func wantBalance(t *testing.T, servers ...*peer.Hquorum) {
 	}
 }
 
-// check runs hquorum check, and returns its exit code and output.
-func check(s *peer.Hquorum, where ...string) (int, string) {
+// runCheck runs hquorum check, and returns its exit code and output.
+func runCheck(s *peer.Hquorum, where ...string) (int, string) {
 	if len(where) == 0 {
 		where = []string{"--data-dir", s.DataDir()}
 	}
 	cmd := exec.Command(s.Binary(), append([]string{"check"}, where...)...)
-	said, _ := cmd.CombinedOutput() // the exit code reports a failure
-	return cmd.ProcessState.ExitCode(), string(said)
+	output, _ := cmd.CombinedOutput() // the exit code reports a failure
+	return cmd.ProcessState.ExitCode(), string(output)
 }
 
 func wantCheck(t *testing.T, s *peer.Hquorum, code int, text string, where ...string) {
 	t.Helper()
-	if got, said := check(s, where...); got != code || !strings.Contains(said, text) {
-		t.Errorf("hquorum check = %d, %s; want %d and %q", got, said, code, text)
+	if got, output := runCheck(s, where...); got != code || !strings.Contains(output, text) {
+		t.Errorf("hquorum check = %d, %s; want %d and %q", got, output, code, text)
 	}
 }
 
@@ -95,8 +95,8 @@ func get(s *peer.Hquorum, path string) string {
 
 // leader returns the index of the raft leader according to s, or -1.
 func leader(s *peer.Hquorum) int {
-	said, _ := run(s.Binary(), "member", "status", "--data-dir", s.DataDir()) // no leader after an error
-	if found := regexp.MustCompile(`(?m)^leader +n(\d)`).FindStringSubmatch(said); found != nil {
+	output, _ := run(s.Binary(), "member", "status", "--data-dir", s.DataDir()) // no leader after an error
+	if found := regexp.MustCompile(`(?m)^leader +n(\d)`).FindStringSubmatch(output); found != nil {
 		return int(found[1][0] - '0')
 	}
 	return -1
@@ -112,7 +112,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	wantCheck(t, s, 0, "has the same tree in memory")
 	flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
 	wantBalance(t, s) // its session is a write, before which etcd may read the balance from its buffer
-	poll.Until(t, patience, "the background check to find the damage", func() bool {
+	poll.Until(t, waitLimit, "the background check to find the damage", func() bool {
 		// The flip is repeated, because etcd may just have copied the page.
 		flipBalance(t, s.Process, filepath.Join(s.DataDir(), "etcd"))
 		return strings.Contains(get(s, "/readyz"), "serving, but the stored data is damaged")
@@ -123,12 +123,12 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	if _, err := run(s.Binary(), "snapshot", "save", "--data-dir", s.DataDir(), saved); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Terminate(patience); err != nil {
+	if err := s.Terminate(waitLimit); err != nil {
 		t.Fatal(err)
 	}
 	wantCheck(t, s, 2, "the stored data is damaged")
-	if said, err := run(s.Binary(), "snapshot", "save", "--data-dir", s.DataDir(), saved+".bad"); err == nil {
-		t.Errorf("a snapshot of the damaged directory was saved: %s; want an error", said)
+	if output, err := run(s.Binary(), "snapshot", "save", "--data-dir", s.DataDir(), saved+".bad"); err == nil {
+		t.Errorf("a snapshot of the damaged directory was saved: %s; want an error", output)
 	}
 	if err := os.RemoveAll(s.DataDir()); err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func TestSingleServerFindsDamage(t *testing.T) {
 	wantBalance(t, s)
 }
 
-// A single server that has not noticed the damage in time gets its tree back by the commands that it prints.
+// A single server that has not noticed the damage in time must get its tree back through the commands that it prints.
 func TestSingleServerRestoresFromItsHistory(t *testing.T) {
 	suite.In(t, suite.Disks, suite.Sample)
 	for name, damage := range map[string]func(etcd string) error{
@@ -158,16 +158,16 @@ func TestSingleServerRestoresFromItsHistory(t *testing.T) {
 				t.Parallel()
 				s := startQuorum(t, 1)[0]
 				writeBalance(t, s)
-				peer.Need(t, s.Terminate(patience))
+				peer.Need(t, s.Terminate(waitLimit))
 				peer.Need(t, damage(filepath.Join(s.DataDir(), "etcd")))
-				_, said := check(s)
+				_, output := runCheck(s)
 				if adviser == "serve" {
 					if err := s.Restart(); err == nil {
 						t.Fatal("the server has started; want a refusal")
 					}
-					said = s.LogTail(1)
+					output = s.LogTail(1)
 				}
-				for _, command := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(said, -1) {
+				for _, command := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(output, -1) {
 					shell := exec.Command("sh", "-c", strings.Replace(command[1], "hquorum ", s.Binary()+" ", 1))
 					shell.Dir = s.Dir
 					if out, err := shell.CombinedOutput(); err != nil {
@@ -175,7 +175,7 @@ func TestSingleServerRestoresFromItsHistory(t *testing.T) {
 					}
 				}
 				if err := s.Restart(); err != nil {
-					t.Fatalf("after the advice %s: %v", said, err)
+					t.Fatalf("after the advice %s: %v", output, err)
 				}
 				wantBalance(t, s)
 			})
@@ -188,7 +188,7 @@ func TestDamageDoesNotSpread(t *testing.T) {
 	suite.In(t, suite.Disks)
 	t.Parallel()
 	damaged, away, third := damageLeader(t, startQuorum(t, 3))
-	poll.Until(t, patience, "the damaged data to be put aside", func() bool {
+	poll.Until(t, waitLimit, "the damaged data to be put aside", func() bool {
 		aside, _ := filepath.Glob(filepath.Join(damaged.DataDir(), "damaged-*")) // the pattern is valid
 		return len(aside) > 0
 	})
@@ -202,11 +202,11 @@ func damageLeader(t *testing.T, servers []*peer.Hquorum) (damaged, away, third *
 	t.Helper()
 	writeBalance(t, servers[0])
 	at := -1
-	poll.Until(t, patience, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
+	poll.Until(t, waitLimit, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
 	damaged, away, third = servers[at], servers[(at+1)%3], servers[(at+2)%3]
 	each(t, []*peer.Hquorum{away}, (*peer.Hquorum).Kill)
-	err := ask(t.Context(), damaged, func(conn *zk.Conn) (err error) {
-		for i := 0; i < 2200 && err == nil; i++ { // more than raft keeps
+	err := withClient(t.Context(), damaged, func(conn *zk.Conn) (err error) {
+		for i := 0; i < 2200 && err == nil; i++ { // more entries than raft's log keeps
 			_, err = conn.Set("/t", fmt.Append(nil, i), -1)
 		}
 		return err
@@ -234,8 +234,8 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 	writeBalance(t, servers[0])
 	all := []string{"--etcd-endpoints", strings.Join(endpoints, ",")}
 	wantCheck(t, servers[0], 0, "intact", all...)
-	poll.Until(t, patience, "hquorum check to name the member", func() bool {
-		if code, said := check(servers[0], all...); code == 2 && strings.Contains(said, endpoints[0]) {
+	poll.Until(t, waitLimit, "hquorum check to name the member", func() bool {
+		if code, output := runCheck(servers[0], all...); code == 2 && strings.Contains(output, endpoints[0]) {
 			return true
 		}
 		flipBalance(t, members[0].Process, members[0].DataDir())
@@ -243,13 +243,13 @@ func damageExternal(t *testing.T, members []*peer.Etcd, endpoints []string) {
 	})
 	each(t, servers, (*peer.Hquorum).Launch)
 	wantBalance(t, servers...)
-	poll.Until(t, patience, "/readyz to name the member", func() bool {
+	poll.Until(t, waitLimit, "/readyz to name the member", func() bool {
 		return strings.Contains(get(servers[0], "/readyz"), "serving, but etcd member "+endpoints[0])
 	})
-	said, err := run(servers[0].Binary(), "serve", "--listen", peer.FreeAddress(t), "--etcd-endpoints", endpoints[0],
+	output, err := run(servers[0].Binary(), "serve", "--listen", peer.FreeAddress(t), "--etcd-endpoints", endpoints[0],
 		"--data-dir", t.TempDir())
 	if err == nil || !strings.Contains(err.Error(), "No endpoint has an intact copy") {
-		t.Errorf("serve on the damaged member alone = %s, %v; want a refusal", said, err)
+		t.Errorf("serve on the damaged member alone = %s, %v; want a refusal", output, err)
 	}
 }
 
@@ -267,7 +267,7 @@ func slowLeader(t *testing.T, delay time.Duration) (slow, other *peer.Hquorum, a
 	}
 	servers := startWith(t, 3, options)
 	writeBalance(t, servers[0])
-	poll.Until(t, patience, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
+	poll.Until(t, waitLimit, "a leader", func() bool { at = leader(servers[0]); return at >= 0 })
 	disks[at].Slow(delay, delay)
 	return servers[at], servers[(at+1)%3], at
 }
@@ -278,12 +278,12 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 	slow, other, at := slowLeader(t, 600*time.Millisecond)
 	named := "the disk of " + slow.DataDir() + " is slow"
 	peer.Logged(t, slow, named)
-	poll.Until(t, patience, "another member to lead", func() bool {
+	poll.Until(t, waitLimit, "another member to lead", func() bool {
 		now := leader(other)
 		return now >= 0 && now != at
 	})
-	if said := get(slow, "/readyz"); !strings.Contains(said, named) {
-		t.Errorf("/readyz = %q; want %q", said, named)
+	if output := get(slow, "/readyz"); !strings.Contains(output, named) {
+		t.Errorf("/readyz = %q; want %q", output, named)
 	}
 	want := fmt.Sprintf("hquorum_disk_trouble{dir=%q} 1", slow.DataDir())
 	if !strings.Contains(get(slow, "/metrics"), want) {
@@ -294,11 +294,11 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 func TestHungMemberStopsServing(t *testing.T) {
 	suite.In(t, suite.Disks)
 	t.Parallel()
-	hung, other, _ := slowLeader(t, 2*patience)
+	hung, other, _ := slowLeader(t, 2*waitLimit)
 	writeBalance(t, other) // opening a session is a write
-	poll.Until(t, patience, "/readyz to say that it does not serve, and to name the disk", func() bool {
-		said := get(hung, "/readyz")
-		return strings.Contains(said, "serving only read-only") && strings.Contains(said, hung.DataDir()+" hangs")
+	poll.Until(t, waitLimit, "/readyz to say that it does not serve, and to name the disk", func() bool {
+		output := get(hung, "/readyz")
+		return strings.Contains(output, "serving only read-only") && strings.Contains(output, hung.DataDir()+" hangs")
 	})
 	wantBalance(t, other)
 }

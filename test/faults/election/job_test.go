@@ -15,7 +15,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestJobs holds election.Run against the judge. Besides, no two copies may ever work at once.
+// TestJobs checks election.Run against the properties of package judge. In addition, no two copies of the job may ever
+// work at once.
 func TestJobs(t *testing.T) {
 	suite.In(t, suite.Seeds, suite.Sample)
 	seeds, total := max(*flagSeeds/4, 1), judge.Figures{}
@@ -116,7 +117,7 @@ func (j jobs) await(p *peer.Process, text string) {
 	poll.Until(j.t, time.Minute, "a copy to say "+text, func() bool { return p.Said(text) })
 }
 
-// kill measures the failover with and without a port.
+// kill measures the failover after a kill, with and without a listening port.
 func (j jobs) kill() {
 	j.failOver(false, 10*time.Second)
 	j.failOver(true, time.Second)

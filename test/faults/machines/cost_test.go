@@ -14,7 +14,8 @@ import (
 var flagCost = flag.Duration("cost", 2*time.Minute, "for how long BenchmarkCost measures")
 
 // BenchmarkCost runs a quorum of this build beside one of the last release, and prints their CPU use without clients
-// and with 1,000 region servers. It then checks that a rack of 50 among those is ended.
+// and with 1,000 region servers. It then makes a rack of 50 of those servers vanish, and checks that their sessions
+// end.
 func BenchmarkCost(b *testing.B) {
 	common := []string{"--max-client-cnxns", "0", "--hbase-checks=false"}
 	ours := newSite(b, func(_ int, o *peer.HquorumOptions) {

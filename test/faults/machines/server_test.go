@@ -22,15 +22,15 @@ import (
 )
 
 const (
-	// asServers is the environment variable that makes this program stand in for region servers. Its words are their
-	// number, their IP address, and the members in the order in which they are tried.
-	asServers      = "HQUORUM_TEST_SERVERS"
-	sessionTimeout = 90 * time.Second
-	firstPort      = 16020
+	// regionServersEnv is the environment variable that makes this program stand in for region servers. Its words are
+	// their number, their IP address, and the members in the order in which they are tried.
+	regionServersEnv = "HQUORUM_TEST_SERVERS"
+	sessionTimeout   = 90 * time.Second
+	firstPort        = 16020
 )
 
 func TestMain(m *testing.M) {
-	words := strings.Fields(os.Getenv(asServers))
+	words := strings.Fields(os.Getenv(regionServersEnv))
 	if len(words) == 0 {
 		os.Exit(m.Run())
 	}
@@ -69,7 +69,7 @@ func serve(ip string, port int, members []string) (*zk.Conn, error) {
 	data := payload.Encode("regionserver", payload.RegionServerInfo{})
 	for began := time.Now(); ; { // a busy quorum may turn the first connections away
 		_, err = client.Create(znodeOf(ip, port), data, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
-		if !errors.Is(err, zk.ErrNoServer) || time.Since(began) > patience {
+		if !errors.Is(err, zk.ErrNoServer) || time.Since(began) > waitLimit {
 			return client, err
 		}
 	}
@@ -109,7 +109,7 @@ func (s *site) startServers(m *lab.Machine, count, n int) *server {
 		words += " " + s.members[(n+i)%len(s.members)].Addr()
 	}
 	cmd := m.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), asServers+"="+words)
+	cmd.Env = append(os.Environ(), regionServersEnv+"="+words)
 	input, inErr := cmd.StdinPipe()
 	output, outErr := cmd.StdoutPipe()
 	s.must(inErr, outErr, cmd.Start())
@@ -122,7 +122,7 @@ func (s *site) startServers(m *lab.Machine, count, n int) *server {
 	return p
 }
 
-// touch makes a server send a request, from which its session timeout then counts.
+// touch makes a server send a request, which restarts its session timeout.
 func (s *site) touch(p *server) {
 	_, err := fmt.Fprintln(p.input)
 	s.must(err)

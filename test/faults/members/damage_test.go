@@ -32,7 +32,7 @@ func TestDamagedMemberReplacesItself(t *testing.T) {
 		_ = victim.Command(t.Context(), "check", "--data-dir", victim.DataDir()) // the log reports the result
 		return victim.Said("damaged")
 	})
-	counter := count(t, leader)
+	counter := startCounters(t, leader)
 	poll.Until(t, time.Minute, "the member to distrust its disk", func() bool {
 		return victim.Said("has replaced itself 3 times")
 	})

@@ -12,7 +12,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestMembersShareOneVerdict asks all members about changes that a client of one has made, also after a restart.
+// TestMembersShareOneVerdict checks that all members report the same verdict on changes made through one of them, also
+// after a restart.
 func TestMembersShareOneVerdict(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample, suite.LongRace)
 	options := []string{"--hbase-checks=false", "--silence", "M2,R2,R3,R4,R13=rs2"}
@@ -29,8 +30,8 @@ func TestMembersShareOneVerdict(t *testing.T) {
 			check(t, operator.Delete(path, -1))
 		}
 		for _, m := range members {
-			shows(t, m, status, 0, "status")
-			shows(t, m, "", code, "doctor")
+			awaitOutput(t, m, status, 0, "status")
+			awaitOutput(t, m, "", code, "doctor")
 		}
 	}
 	restart := func() {
@@ -46,8 +47,8 @@ func TestMembersShareOneVerdict(t *testing.T) {
 	expect(deletion, 3, servers[3], "/hbase/rs", "/hbase/draining", "/hbase/running", "/hbase/hbaseid", "/hbase")
 	restart()
 	expect(deletion, 3)
-	shows(t, members[1], "/hbase was deleted by", 0, "incident")
-	shows(t, members[1], "/hbase were deleted", 0, "tables")
+	awaitOutput(t, members[1], "/hbase was deleted by", 0, "incident")
+	awaitOutput(t, members[1], "/hbase were deleted", 0, "tables")
 }
 
 // TestDoctorFollowsSwitchToSecret asks every member about the peer ports during a switch to the secret, and about
@@ -63,9 +64,9 @@ func TestDoctorFollowsSwitchToSecret(t *testing.T) {
 			err = errors.Join(err, m.Terminate(20*time.Second))
 		}
 		check(t, errors.Join(err, members[0].Launch(), members[1].Launch()))
-		shows(t, members[0], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
-		shows(t, members[1], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
+		awaitOutput(t, members[0], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
+		awaitOutput(t, members[1], `peer port is open, without TLS, on n0, n1`, 2, "doctor")
 		return members[2].Restart()
 	}))
-	shows(t, members[0], `On n2, everybody can read the secret`, 2, "doctor")
+	awaitOutput(t, members[0], `On n2, everybody can read the secret`, 2, "doctor")
 }

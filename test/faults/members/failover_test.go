@@ -21,10 +21,10 @@ import (
 
 var kills = flag.Int("kills", suite.Size(1, 3), "how often TestLeaderCrashes kills the leader of three")
 
-const hastened = "has crashed, so this member has started an election"
+const earlyElectionMessage = "has crashed, so this member has started an election"
 
-// TestLeaderCrashes kills one leader after the other: of three members, which restart, and as many of five as the
-// quorum can lose. No write and no session may be lost.
+// TestLeaderCrashes kills one leader after the other. In a quorum of three, each killed leader restarts. In a quorum of
+// five, it kills as many as the quorum can lose. No write and no session may be lost.
 func TestLeaderCrashes(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Race)
 	t.Run("3 members", func(t *testing.T) {
@@ -32,7 +32,7 @@ func TestLeaderCrashes(t *testing.T) {
 		var loads []*acked.Load
 		for range *kills {
 			leader, survivors := leaderOf(t, members)
-			load := count(t, survivors...)
+			load := startCounters(t, survivors...)
 			time.Sleep(time.Second)
 			outage := time.After(6 * time.Second) // longer than the shortest session
 			killLeader(t, leader, survivors)
@@ -52,7 +52,7 @@ func TestLeaderCrashes(t *testing.T) {
 	t.Run("5 members", func(t *testing.T) {
 		suite.In(t, suite.Faults)
 		leader, survivors := leaderOf(t, peer.Serve(t, 5, peer.HquorumOptions{Admin: true}))
-		counter := count(t, survivors...)
+		counter := startCounters(t, survivors...)
 		for range 2 {
 			at := killLeader(t, leader, survivors)
 			t.Logf("no write for %v", counter.Pause())
@@ -67,7 +67,7 @@ func TestLeaderCrashes(t *testing.T) {
 func killLeader(t *testing.T, leader *peer.Hquorum, survivors []*peer.Hquorum) (at int) {
 	t.Helper()
 	check(t, leader.Kill())
-	line := "the leader " + leader.Option("--name") + " " + hastened
+	line := "the leader " + leader.Option("--name") + " " + earlyElectionMessage
 	poll.Until(t, time.Minute, "a survivor to say: "+line, func() bool {
 		return slices.ContainsFunc(survivors, func(m *peer.Hquorum) bool { return m.Said(line) })
 	})
@@ -96,9 +96,9 @@ func leads(t *testing.T) func(*peer.Hquorum) bool {
 	}
 }
 
-// TestCutOffFollower puts a firewall between a follower and the leader, and then between it and all
+// TestCutOffFollowerCausesNoElection puts a firewall between a follower and the leader, and then between it and all
 // other members. The leader must not change.
-func TestCutOffFollower(t *testing.T) {
+func TestCutOffFollowerCausesNoElection(t *testing.T) {
 	suite.In(t, suite.Faults)
 	needNamespace(t)
 	members := peer.Serve(t, 3, peer.HquorumOptions{})
@@ -119,7 +119,7 @@ func TestCutOffFollower(t *testing.T) {
 	}
 	own, leaders := port[cut.Option("--name")], port[leader.Option("--name")]
 	others := port[followers[1].Option("--name")]
-	counter := count(t, leader)
+	counter := startCounters(t, leader)
 	defer counter.Check(leader.Addr())
 	for _, rules := range [][]string{
 		{"meta skgid " + group + " tcp dport " + leaders + " reject with tcp reset"},
@@ -133,16 +133,16 @@ func TestCutOffFollower(t *testing.T) {
 		counter.Await(0)
 		leaderOf(t, members)
 		after, err := leader.Members(t.Context())
-		if err != nil || after.Term != before.Term || cut.Said(hastened) {
+		if err != nil || after.Term != before.Term || cut.Said(earlyElectionMessage) {
 			t.Fatalf("after %q: term %d, %v, election started: %v; want term %d",
-				rules, after.Term, err, cut.Said(hastened), before.Term)
+				rules, after.Term, err, cut.Said(earlyElectionMessage), before.Term)
 		}
 	}
 }
 
 func nft(t *testing.T, commands string) {
 	t.Helper()
-	if said, err := exec.Command("nft", commands).CombinedOutput(); err != nil {
-		t.Fatalf("nft %s: %v: %s", commands, err, said)
+	if output, err := exec.Command("nft", commands).CombinedOutput(); err != nil {
+		t.Fatalf("nft %s: %v: %s", commands, err, output)
 	}
 }

@@ -15,7 +15,8 @@ import (
 
 const addressVariable = "MEMBERS_TEST_ADDRESS"
 
-// ownAddress is that of the lab's machine on which the tests run, if any. Go never uses a proxy for a loopback address.
+// ownAddress is the address of the lab machine on which the tests run, if any. Tests of proxies need it, because Go
+// never uses a proxy for a loopback address.
 var ownAddress = os.Getenv(addressVariable)
 
 // TestMain moves the tests to a machine of their own if it can, because some need a firewall or fixed ports.
@@ -35,7 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 func runIn(network *lab.Lab) error {
-	// Fetch the tools now: the lab has no way out.
+	// Fetch the tools now: the lab cannot reach the internet.
 	ctx, say := context.Background(), func(line string) { fmt.Println(line) }
 	_, etcdErr := peer.EtcdTool(ctx, "etcd", say)
 	_, pdErr := peer.PDEtcd(ctx, say)
@@ -70,8 +71,8 @@ func leaderOf(t *testing.T, members []*peer.Hquorum) (*peer.Hquorum, []*peer.Hqu
 	return leader, followers
 }
 
-// count starts a client on each member that writes all the time. They know each other's members.
-func count(t *testing.T, at ...*peer.Hquorum) *acked.Load {
+// startCounters starts a client on each member that writes continuously. Each client knows all of these members.
+func startCounters(t *testing.T, at ...*peer.Hquorum) *acked.Load {
 	t.Helper()
 	var addresses []string
 	for _, m := range at {

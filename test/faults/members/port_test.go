@@ -15,9 +15,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestOnePort forms a quorum while http_proxy is set. Members must need only the peer port to talk
+// TestMembersNeedOnlyThePeerPort forms a quorum while http_proxy is set. Members must need only the peer port to talk
 // to each other, even for forwarded writes.
-func TestOnePort(t *testing.T) {
+func TestMembersNeedOnlyThePeerPort(t *testing.T) {
 	suite.In(t, suite.Faults)
 	needNamespace(t)
 	proxy := "http://" + peer.FreeAddress(t) // nothing listens there
@@ -25,7 +25,7 @@ func TestOnePort(t *testing.T) {
 		Host: ownAddress, Env: []string{"http_proxy=" + proxy, "https_proxy=" + proxy},
 	})
 	_, followers := leaderOf(t, members)
-	defer count(t, followers[0]).Check(followers[0].Addr())
+	defer startCounters(t, followers[0]).Check(followers[0].Addr())
 	poll.Until(t, time.Minute, "a follower forwards its writes",
 		func() bool { return followers[0].Said("another server is now the writer") })
 	listening, err := exec.Command("ss", "-Hltnp").Output()
@@ -61,11 +61,11 @@ func TestAdminPortIsTaken(t *testing.T) {
 			other := takePort()
 			check(t, h.Restart())
 			create(t, peer.Client(t, h.Addr(), 30*time.Second), 0, "/served")
-			shows(t, h, "another program than hquorum answers", 1, "health")
+			awaitOutput(t, h, "another program than hquorum answers", 1, "health")
 			doctor := []string{"doctor", "--admin", servers[1].AdminAddr()}
 			peer.Prints(t, time.Minute, h.Binary(), doctor, "Q24", h.AdminAddr()+" is in use")
 			check(t, other.Close())
-			shows(t, h, "^(ok$|serving)", 0, "health")
+			awaitOutput(t, h, "^(ok$|serving)", 0, "health")
 
 			takePort()
 			check(t, os.RemoveAll(h.DataDir()), h.Launch())

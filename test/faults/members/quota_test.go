@@ -26,7 +26,7 @@ func TestRaisingAFullQuota(t *testing.T) {
 	})
 	quorum := func(m *peer.Hquorum) string {
 		out, _ := exec.CommandContext(t.Context(), m.Binary(), "quorum", "--admin", m.AdminAddr()).CombinedOutput()
-		return strings.Join(strings.Fields(string(out)), " ") // it fails while there is a problem
+		return strings.Join(strings.Fields(string(out)), " ") // findings set the exit code
 	}
 	c, data := peer.Client(t, members[0].Addr(), time.Minute), make([]byte, 500_000)
 	var written []string

@@ -18,7 +18,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestResignNeedsADeadMaster takes a master's signs of life away, one by one.
+// TestResignNeedsADeadMaster checks that `hquorum elect resign` refuses while the master has a connection or an open
+// port.
 func TestResignNeedsADeadMaster(t *testing.T) {
 	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Args: []string{"--crash-detection=false"}})

@@ -15,8 +15,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// TestRoster follows a cluster that starts after the program, while the quorum loses its majority and gets it back.
-func TestRoster(t *testing.T) {
+// TestRosterFollowsAClusterThroughAQuorumOutage starts HBase after the roster, and then takes the majority away and
+// brings it back.
+func TestRosterFollowsAClusterThroughAQuorumOutage(t *testing.T) {
 	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -17,9 +17,9 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// A session with more ephemeral znodes than a record holds is over with the first of them, and the rest follows
-// long before another timeout has passed.
-func TestCrowdedSessionEndsWhole(t *testing.T) {
+// A session with more ephemeral znodes than fit into one record ends when the first of them is deleted. The rest must
+// follow long before another timeout has passed.
+func TestLargeSessionEndsCompletely(t *testing.T) {
 	suite.In(t, suite.Faults)
 	old, err := peer.ReleasedHquorum(t.Context(), peer.LastRelease, nil)
 	peer.Need(t, err)
@@ -43,7 +43,7 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			servers := start(t)
 			t.Run("it returns midway", func(t *testing.T) {
-				c := newCrowd(t, servers[0], servers[1], "/returns", 10*time.Second)
+				c := newLargeSession(t, servers[0], servers[1], "/returns", 10*time.Second)
 				c.dial.Store(new(string))
 				(<-c.sockets).Close()
 				<-c.firstGone
@@ -51,12 +51,12 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 				c.checkEnded(t)
 			})
 			t.Run("it is closed", func(t *testing.T) {
-				c := newCrowd(t, servers[0], servers[1], "/closed", 3*time.Minute)
+				c := newLargeSession(t, servers[0], servers[1], "/closed", 3*time.Minute)
 				c.owner.Close()
 				c.checkEnded(t)
 			})
 			t.Run("its server is killed midway", func(t *testing.T) {
-				c := newCrowd(t, servers[0], servers[1], "/killed", 3*time.Minute)
+				c := newLargeSession(t, servers[0], servers[1], "/killed", 3*time.Minute)
 				go c.owner.Close()
 				<-c.firstGone
 				peer.Need(t, servers[0].Kill())
@@ -71,8 +71,8 @@ func TestCrowdedSessionEndsWhole(t *testing.T) {
 	}
 }
 
-// crowd is a session with 20 MB of ephemeral znodes, and another one that watches them.
-type crowd struct {
+// largeSession is a session with 20 MB of ephemeral znodes, and another one that watches them.
+type largeSession struct {
 	parent       string
 	owner, other *zk.Conn
 	session      int64
@@ -81,9 +81,11 @@ type crowd struct {
 	firstGone    <-chan zk.Event
 }
 
-func newCrowd(t *testing.T, at, other *peer.Hquorum, parent string, timeout time.Duration) *crowd {
+func newLargeSession(t *testing.T, at, other *peer.Hquorum, parent string, timeout time.Duration) *largeSession {
 	t.Helper()
-	c := &crowd{parent: parent, sockets: make(chan net.Conn, 1), other: peer.Client(t, other.Addr(), time.Minute)}
+	c := &largeSession{
+		parent: parent, sockets: make(chan net.Conn, 1), other: peer.Client(t, other.Addr(), time.Minute),
+	}
 	c.dial.Store(new(at.Addr()))
 	c.owner = peer.ClientThrough(t, func(network, _ string, limit time.Duration) (net.Conn, error) {
 		poll.Until(t, time.Minute, "an address", func() bool { return *c.dial.Load() != "" })
@@ -114,7 +116,7 @@ func newCrowd(t *testing.T, at, other *peer.Hquorum, parent string, timeout time
 	return c
 }
 
-func (c *crowd) checkEnded(t *testing.T) {
+func (c *largeSession) checkEnded(t *testing.T) {
 	t.Helper()
 	poll.UntilNil(t, time.Minute, "the end of the session", func() error {
 		_, stat, err := c.other.Exists(c.parent)

@@ -22,8 +22,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// look runs a command against a member. It returns the output, with white space collapsed, and the exit code.
-func look(t *testing.T, at *peer.Hquorum, args ...string) (string, int) {
+// runCommand runs a command against a member. It returns the output, with white space collapsed, and the exit code.
+func runCommand(t *testing.T, at *peer.Hquorum, args ...string) (string, int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), at.Binary(), append(args, "--admin", "http://"+at.AdminAddr())...)
 	cmd.Env = []string{}
@@ -31,15 +31,15 @@ func look(t *testing.T, at *peer.Hquorum, args ...string) (string, int) {
 	return strings.Join(strings.Fields(string(out)), " "), cmd.ProcessState.ExitCode()
 }
 
-// shows waits until a command's output matches pattern and its exit code is code.
-func shows(t *testing.T, at *peer.Hquorum, pattern string, code int, args ...string) {
+// awaitOutput waits until a command's output matches pattern and its exit code is code.
+func awaitOutput(t *testing.T, at *peer.Hquorum, pattern string, code int, args ...string) {
 	t.Helper()
 	poll.UntilNil(t, 40*time.Second, fmt.Sprintf("hquorum %q", args), func() error {
-		said, got := look(t, at, args...)
-		if got == code && regexp.MustCompile(pattern).MatchString(said) {
+		output, got := runCommand(t, at, args...)
+		if got == code && regexp.MustCompile(pattern).MatchString(output) {
 			return nil
 		}
-		return fmt.Errorf("it ends with %d and says %q; want %d and %q", got, said, code, pattern)
+		return fmt.Errorf("it ends with %d and says %q; want %d and %q", got, output, code, pattern)
 	})
 }
 
@@ -51,8 +51,8 @@ func create(t *testing.T, c *zk.Conn, flags int32, paths ...string) {
 	}
 }
 
-// TestOneView asks one member about the whole quorum while the members fail one by one.
-func TestOneView(t *testing.T) {
+// TestOneMemberReportsOnTheWholeQuorum asks one member about the whole quorum while the members fail one by one.
+func TestOneMemberReportsOnTheWholeQuorum(t *testing.T) {
 	suite.In(t, suite.Faults)
 	all := func(t *testing.T, members []*peer.Hquorum, name func(*peer.Hquorum) string) {
 		asked, last := members[0], members[2]
@@ -60,27 +60,27 @@ func TestOneView(t *testing.T) {
 			_, _, _, err := peer.Client(t, m.Addr(), 30*time.Second).ExistsW("/watched")
 			check(t, err)
 		}
-		shows(t, asked, " quorum 3 of 3 members", 0, "status")
-		shows(t, asked, " 3 /watched", 0, "watches")
-		shows(t, asked, `client 127\.0\.0\.1:\d+ 30 ?s [^x]* `+name(last), 0, "sessions")
+		awaitOutput(t, asked, " quorum 3 of 3 members", 0, "status")
+		awaitOutput(t, asked, " 3 /watched", 0, "watches")
+		awaitOutput(t, asked, `client 127\.0\.0\.1:\d+ 30 ?s [^x]* `+name(last), 0, "sessions")
 
 		last.Replace(last.Binary(), "--guard")
 		check(t, last.Restart())
-		shows(t, asked, `Q3 --guard differs: .*"true" on `+name(last), 2, "doctor")
+		awaitOutput(t, asked, `Q3 --guard differs: .*"true" on `+name(last), 2, "doctor")
 		check(t, last.Kill())
-		shows(t, asked, "Q2 Member "+name(last), 2, "doctor")
-		shows(t, asked, "No answer from "+name(last), 0, "watches")
+		awaitOutput(t, asked, "Q2 Member "+name(last), 2, "doctor")
+		awaitOutput(t, asked, "No answer from "+name(last), 0, "watches")
 	}
 	t.Run("embedded", func(t *testing.T) {
 		members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 		all(t, members, func(h *peer.Hquorum) string { return h.Option("--name") })
 		check(t, members[1].Kill())
-		shows(t, members[0], "Q1 The quorum has lost its majority: n1 refuses .* n2 refuses", 3, "doctor")
+		awaitOutput(t, members[0], "Q1 The quorum has lost its majority: n1 refuses .* n2 refuses", 3, "doctor")
 		// Once the server has noticed, it cannot list the clusters either.
-		shows(t, members[0], "has not read its quorum", 1, "masters")
-		shows(t, members[0], "Q1 The quorum has lost its majority", 3, "doctor")
+		awaitOutput(t, members[0], "has not read its quorum", 1, "masters")
+		awaitOutput(t, members[0], "Q1 The quorum has lost its majority", 3, "doctor")
 		check(t, members[0].Launch())
-		shows(t, members[0], "Q1 This member cannot start: the quorum needs 2", 3, "doctor", "--timeout", "500ms")
+		awaitOutput(t, members[0], "Q1 This member cannot start: the quorum needs 2", 3, "doctor", "--timeout", "500ms")
 	})
 	peer.OnEachExternal(t, func(t *testing.T, _ []*peer.Etcd, endpoints []string) {
 		servers := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, EtcdEndpoints: endpoints})
@@ -88,7 +88,8 @@ func TestOneView(t *testing.T) {
 	})
 }
 
-// TestWrongParentOnAnotherMember asks the doctor of a member to which the lost client has not connected.
+// TestWrongParentOnAnotherMember lets a client look for HBase under the wrong parent znode, and runs the doctor on a
+// member to which that client never connected.
 func TestWrongParentOnAnotherMember(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
@@ -98,18 +99,20 @@ func TestWrongParentOnAnotherMember(t *testing.T) {
 		t.Fatalf("reading under the wrong parent: %v; want %v", err, zk.ErrNoNode)
 	}
 	poll.Until(t, time.Minute, "the doctor to name the wrong parent", func() bool {
-		said, _ := look(t, members[0], "doctor")
-		return strings.Contains(said, "127.0.0.1 looked for HBase under /hbase-unsecure (once)")
+		output, _ := runCommand(t, members[0], "doctor")
+		return strings.Contains(output, "127.0.0.1 looked for HBase under /hbase-unsecure (once)")
 	})
 }
 
-// TestListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other two.
-func TestListOfTwoQuorums(t *testing.T) {
+// TestDoctorNoticesAListOfTwoQuorums lets one member survive alone, and gives the doctor a list with it and the other
+// two.
+func TestDoctorNoticesAListOfTwoQuorums(t *testing.T) {
 	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	run := func(args ...string) string {
-		out, _ := exec.CommandContext(t.Context(), members[0].Binary(), args...).CombinedOutput() // the text tells
+		// Only the output matters, not the exit code.
+		out, _ := exec.CommandContext(t.Context(), members[0].Binary(), args...).CombinedOutput()
 		return strings.Join(strings.Fields(string(out)), " ")
 	}
 	two := members[0].Addr() + "," + members[1].Addr()
@@ -117,11 +120,11 @@ func TestListOfTwoQuorums(t *testing.T) {
 		t.Errorf("with one quorum, the doctor says %q; want no Q13", got)
 	}
 	check(t, members[2].Terminate(time.Minute))
-	said, moved := run("member", "survive", "--data-dir", members[2].DataDir()), t.TempDir()
+	output, moved := run("member", "survive", "--data-dir", members[2].DataDir()), t.TempDir()
 	check(t, os.Rename(members[2].DataDir(), filepath.Join(moved, "data")))
 	alone, err := peer.StartHquorum(t.Context(), peer.HquorumOptions{Dir: moved})
 	if err != nil {
-		t.Fatalf("after %q: got %v; want a server that starts without options", said, err)
+		t.Fatalf("after %q: got %v; want a server that starts without options", output, err)
 	}
 	peer.Own(t, alone)
 	want := fmt.Sprintf("2 different quorums: %s, %s; %s.", members[0].Addr(), members[1].Addr(), alone.Addr())
@@ -137,9 +140,9 @@ func TestListOfTwoQuorums(t *testing.T) {
 	}
 }
 
-// TestOneNight restarts all members, kills the leader and replaces a member, while HBase servers
-// come and go. Afterwards each member must know the whole story.
-func TestOneNight(t *testing.T) {
+// TestAllMembersReportTheSameIncident restarts all members, kills the leader and replaces a member, while HBase servers
+// come and go. Afterwards each member must report all of these events.
+func TestAllMembersReportTheSameIncident(t *testing.T) {
 	suite.In(t, suite.Faults)
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: []string{ignoreSlowDisk}})
 	create(t, peer.Client(t, members[0].Addr(), 30*time.Second), 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
@@ -151,17 +154,17 @@ func TestOneNight(t *testing.T) {
 		if other == down {
 			other = members[1]
 		}
-		shows(t, other, "2 of 3 members, n. leads", 0, "status")
+		awaitOutput(t, other, "2 of 3 members, n. leads", 0, "status")
 		c := peer.Client(t, other.Addr(), 30*time.Second)
 		servers++
-		// An empty znode would be a problem that lasts for milliseconds, which only some members would notice.
+		// An empty znode would cause a finding that lasts for milliseconds, which only some members would notice.
 		info := payload.Encode("regionserver:16020", &payload.RegionServerInfo{InfoPort: 16030})
 		path := fmt.Sprintf("/hbase/rs/rs%d,16020,1", servers)
 		_, err := c.Create(path, info, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
 		check(t, err)
 		c.Close()
 		check(t, down.Restart())
-		shows(t, down, fmt.Sprintf("(?s)created.*rs%d,16020,1", servers), 0, "history", "-R", "/hbase/rs",
+		awaitOutput(t, down, fmt.Sprintf("(?s)created.*rs%d,16020,1", servers), 0, "history", "-R", "/hbase/rs",
 			"--since", since)
 	}
 	for _, m := range members {
@@ -174,7 +177,7 @@ func TestOneNight(t *testing.T) {
 	time.Sleep(2 * time.Second) // until the leader has recorded that
 
 	until := time.Now().UTC().Format(time.RFC3339)
-	story := func(m *peer.Hquorum) (lines []string) {
+	events := func(m *peer.Hquorum) (lines []string) {
 		var page struct {
 			Unusual, Routine, Members []struct{ Time, Text string }
 			Outages                   []struct {
@@ -184,16 +187,16 @@ func TestOneNight(t *testing.T) {
 			}
 			Normal any
 		}
-		said, _ := look(t, m, "incident", "--since", since, "--until", until, "-o", "json")
-		if err := json.Unmarshal([]byte(said[max(strings.Index(said, "{"), 0):]), &page); err != nil {
-			t.Fatalf("incident: %v: %s", err, said)
+		output, _ := runCommand(t, m, "incident", "--since", since, "--until", until, "-o", "json")
+		if err := json.Unmarshal([]byte(output[max(strings.Index(output, "{"), 0):]), &page); err != nil {
+			t.Fatalf("incident: %v: %s", err, output)
 		}
 		for _, e := range slices.Concat(page.Unusual, page.Routine, page.Members) {
 			lines = append(lines, e.Time+" "+e.Text)
 		}
 		return append(lines, fmt.Sprint(page.Outages), fmt.Sprint(page.Normal))
 	}
-	want := strings.Join(story(leader), "\n")
+	want := strings.Join(events(leader), "\n")
 	t.Log(want)
 	for _, part := range []string{
 		"Rolling restart of 3 quorum members",
@@ -206,7 +209,7 @@ func TestOneNight(t *testing.T) {
 		}
 	}
 	for _, m := range followers {
-		if got := strings.Join(story(m), "\n"); got != want {
+		if got := strings.Join(events(m), "\n"); got != want {
 			t.Errorf("%s tells\n%s\nwant what %s tells", m.Option("--name"), got, leader.Option("--name"))
 		}
 	}
@@ -224,7 +227,7 @@ func TestCommandsNeedNoFlags(t *testing.T) {
 	create(t, c, 0, "/hbase", "/hbase/rs", "/hbase/hbaseid")
 	create(t, c, zk.FlagEphemeral, "/hbase/rs/rs1,16020,1")
 	c.Close()
-	shows(t, local, "rs1:16020", 0, "rs", "--dead")
+	awaitOutput(t, local, "rs1:16020", 0, "rs", "--dead")
 	for _, c := range []struct{ args, want string }{
 		{"check", local.DataDir()}, {"snapshot save all.snap", "znodes"}, {"export zookeeper", "written"},
 		{"member list", "this one"}, {"rs --dead --zk 127.0.0.1:2181", "rs1:16020"}, {"leave back", "written"},
@@ -259,9 +262,9 @@ func TestMemberWithoutItsPort(t *testing.T) {
 	check(t, err)
 	defer other.Close()
 	check(t, portless.Launch())
-	shows(t, portless, "copy of a ZooKeeper", 1, "health")
+	awaitOutput(t, portless, "copy of a ZooKeeper", 1, "health")
 	order("stay")
-	shows(t, portless, "no client port: --listen .* is in use", 1, "health")
+	awaitOutput(t, portless, "no client port: --listen .* is in use", 1, "health")
 	check(t, other.Close())
-	shows(t, portless, "^ok$", 0, "health")
+	awaitOutput(t, portless, "^ok$", 0, "health")
 }

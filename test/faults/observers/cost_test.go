@@ -16,8 +16,8 @@ import (
 
 var cost = flag.Duration("cost", 20*time.Second, "measure each case of BenchmarkCost for this long")
 
-// BenchmarkCost measures the member of three that serves the pages and a writing client. It fails if the member needs
-// more memory than the manual asks for.
+// BenchmarkCost measures one of three members while it serves the web pages and a writing client. It fails if the
+// member needs more memory than the manual asks for.
 func BenchmarkCost(b *testing.B) {
 	for _, c := range []struct {
 		name                    string

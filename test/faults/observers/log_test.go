@@ -21,7 +21,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// stuckLog returns the prefix of a command whose stdout and stderr are a full pipe, and the end that nobody reads yet.
+// stuckLog returns a command prefix that redirects stdout and stderr to a full pipe, and the pipe's read end, which
+// nobody reads yet.
 func stuckLog(t *testing.T) (enter []string, pipe *os.File) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "pipe")
@@ -111,8 +112,8 @@ func TestJobsDoNotWaitForTheLog(t *testing.T) {
 	}
 }
 
-// A server that fails says why in its last line, and exits even if it cannot.
-func TestLastWords(t *testing.T) {
+// A server that fails prints the reason as its last line, and exits even if its log is stuck.
+func TestFailingServerPrintsItsErrorLast(t *testing.T) {
 	suite.In(t, suite.Faults, suite.Sample)
 	binary, err := peer.CurrentHquorum(t.Context(), t.TempDir(), nil)
 	peer.Need(t, err)

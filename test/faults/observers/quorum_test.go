@@ -93,7 +93,7 @@ func keepWriting(t testing.TB, m *peer.Hquorum, paths ...string) (stop func() []
 	}
 }
 
-// get returns the status and the body of an answer, as far as they have come within limit.
+// get returns the status and as much of the body of a response as has arrived within limit.
 func get(m *peer.Hquorum, path string, limit time.Duration) (status int, body string) {
 	response, err := (&http.Client{Timeout: limit}).Get("http://" + m.AdminAddr() + path)
 	if err != nil {

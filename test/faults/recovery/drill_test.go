@@ -41,8 +41,8 @@ func TestDrill(t *testing.T) {
 	}
 }
 
-// TestEachRecipe follows each recipe once, because chance may skip one.
-func TestEachRecipe(t *testing.T) {
+// TestEachRecipeWorks follows each recipe once, because the random drills may miss one.
+func TestEachRecipeWorks(t *testing.T) {
 	suite.In(t, suite.Recovery)
 	t.Parallel()
 	for setup, recipes := range map[string][]recipe{"members": forMembers, "etcd": forEtcd} {
@@ -62,7 +62,7 @@ func (s *site) recipes() []recipe {
 	return forMembers
 }
 
-// parent has the drill's znodes.
+// parent is the znode under which the drill writes.
 const parent = "/hbase/drill"
 
 // tree has the data of parent's children, by name. It is never changed in place.
@@ -74,18 +74,18 @@ type drill struct {
 	writes int
 	tree   tree // what the quorum must have
 
-	holder      *zk.Conn // has taken lock in session; nil if nobody has
+	holder      *zk.Conn // the client that holds lock in session; nil before the first lock
 	session     int64
 	lock        string
-	sessionsEnd bool // the last recipe promises that
+	sessionsEnd bool // whether the last recipe promises to end all sessions
 
-	witness *peer.Hquorum // its history must show was at the moment then; nil if all were moved aside
-	then    string
-	was     tree
+	historyServer *peer.Hquorum // its history must show pastTree at pastTime; nil if all histories were moved aside
+	pastTime      string
+	pastTree      tree
 }
 
 func newDrill(s *site, seed uint64) *drill {
-	s.plantHBase()
+	s.createHBaseZnodes()
 	return &drill{site: s, random: rand.New(rand.NewPCG(seed, 0)), tree: tree{}}
 }
 
@@ -95,18 +95,18 @@ func (d *drill) step(r recipe) {
 	d.restart()
 	d.shuffle()
 	d.work()
-	d.remember()
+	d.rememberPast()
 
 	d.sessionsEnd = false
 	r.follow(d)
-	d.whole()
+	d.awaitAll()
 	d.checkLock()
 	d.checkTree()
 	d.work()
 	d.checkRecords()
 }
 
-// restart stops or kills a server, which misses some writes. It must not take that for a restore.
+// restart stops or kills a server, so that it misses some writes. The server must not mistake that for a restore.
 func (d *drill) restart() {
 	h := d.servers[0]
 	branches := func() []string { return persistence.Abandoned(filepath.Join(h.DataDir(), "history")) }
@@ -114,7 +114,7 @@ func (d *drill) restart() {
 	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], h)
 	d.connect(d.servers[1]).Close()
 	d.each(launch, h)
-	d.whole()
+	d.awaitAll()
 	if got := branches(); !slices.Equal(got, before) {
 		d.Errorf("after a restart, the history has abandoned %q; want %q", got, before)
 	}
@@ -124,8 +124,8 @@ func (d *drill) shuffle() {
 	d.random.Shuffle(len(d.servers), func(i, j int) { d.servers[i], d.servers[j] = d.servers[j], d.servers[i] })
 }
 
-// plantHBase creates enough znodes for `incident` to find a cluster.
-func (s *site) plantHBase() {
+// createHBaseZnodes creates enough znodes for `incident` to find a cluster.
+func (s *site) createHBaseZnodes() {
 	for _, path := range []string{"/hbase", "/hbase/rs", "/hbase/hbaseid", parent} {
 		s.run(s.servers[0], "hquorum zk --zk "+s.servers[0].Addr()+" create "+path)
 	}
@@ -133,18 +133,18 @@ func (s *site) plantHBase() {
 
 // connect returns a client of a server that has caught up with the quorum.
 func (d *drill) connect(h *peer.Hquorum) *zk.Conn {
-	c := peer.Client(d, h.Addr(), patience)
+	c := peer.Client(d, h.Addr(), waitLimit)
 	d.sync(c)
 	return c
 }
 
 func (d *drill) sync(c *zk.Conn) {
-	poll.UntilNil(d, patience, "a sync", func() error { _, err := c.Sync("/"); return err })
+	poll.UntilNil(d, waitLimit, "a sync", func() error { _, err := c.Sync("/"); return err })
 }
 
 func (d *drill) startHolder() {
 	addresses := []string{d.servers[0].Addr(), d.servers[1].Addr(), d.servers[2].Addr()}
-	c, _, err := zk.Connect(addresses, patience, peer.Silent)
+	c, _, err := zk.Connect(addresses, waitLimit, peer.Silent)
 	d.must(err)
 	d.Cleanup(c.Close)
 	d.holder = c
@@ -181,13 +181,13 @@ func (d *drill) moment() string {
 	return at.UTC().Format(time.RFC3339)
 }
 
-// remember notes a moment that the first server must still show after the recipe.
-func (d *drill) remember() {
+// rememberPast records a time and its tree, which the first server's history must still show after the recipe.
+func (d *drill) rememberPast() {
 	d.connect(d.servers[0]).Close()
-	d.witness, d.then, d.was = d.servers[0], d.moment(), d.tree
+	d.historyServer, d.pastTime, d.pastTree = d.servers[0], d.moment(), d.tree
 }
 
-// checkLock wants a rival to get the lock if the recipe ends the holder's session, and only then.
+// checkLock checks that a rival gets the lock if and only if the recipe ends the holder's session.
 func (d *drill) checkLock() {
 	rival := d.connect(d.servers[0])
 	defer rival.Close()
@@ -222,24 +222,24 @@ func (d *drill) checkTree() {
 // checkRecords checks the next backup, and the history from before and after the recipe.
 func (d *drill) checkRecords() {
 	d.backUp()
-	d.lists(d.servers[0], "hquorum snapshot inspect last.snap "+parent, d.tree)
+	d.wantListing(d.servers[0], "hquorum snapshot inspect last.snap "+parent, d.tree)
 	now := d.moment()
 	for _, h := range d.servers {
-		d.lists(h, "hquorum tree --timeout 1m "+parent+" --at "+now, d.tree)
-		d.lists(h, "hquorum snapshot save --zk-data /var/lib/hquorum/history past.snap\n"+
+		d.wantListing(h, "hquorum tree --timeout 1m "+parent+" --at "+now, d.tree)
+		d.wantListing(h, "hquorum snapshot save --zk-data /var/lib/hquorum/history past.snap\n"+
 			"hquorum snapshot inspect past.snap "+parent, d.tree)
 		page, err := d.shell(h, "hquorum incident --timeout 1m")
 		if !strings.Contains(page, "At the end") || strings.Contains(page, "Cluster removed") {
 			d.Errorf("hquorum incident: got %s, %v; want a page about a cluster that has stayed", page, err)
 		}
 	}
-	if d.witness != nil {
-		d.lists(d.witness, "hquorum tree --timeout 1m "+parent+" --at "+d.then, d.was)
+	if d.historyServer != nil {
+		d.wantListing(d.historyServer, "hquorum tree --timeout 1m "+parent+" --at "+d.pastTime, d.pastTree)
 	}
 }
 
-// lists checks that a script prints exactly the names in a tree.
-func (d *drill) lists(h *peer.Hquorum, script string, want tree) {
+// wantListing checks that a script prints exactly the names in a tree.
+func (d *drill) wantListing(h *peer.Hquorum, script string, want tree) {
 	d.Helper()
 	out := d.run(h, script)
 	got := regexp.MustCompile(`write-\d+`).FindAllString(out, -1)

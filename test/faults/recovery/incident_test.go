@@ -11,7 +11,7 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-func TestIncidentTellsTheQuorumsOutages(t *testing.T) {
+func TestIncidentReportsQuorumOutages(t *testing.T) {
 	suite.In(t, suite.Recovery)
 	t.Parallel()
 	const length = 15 * time.Second
@@ -30,14 +30,14 @@ func TestIncidentTellsTheQuorumsOutages(t *testing.T) {
 			s.each(stop, h)
 			time.Sleep(length / 3)
 			s.each(launch, h)
-			s.whole()
+			s.awaitAll()
 		}
 	}
 	const none = "No outage on record"
 	for name, c := range map[string]struct {
-		trouble           func(*site, []*peer.Hquorum)
+		fault             func(*site, []*peer.Hquorum)
 		victims           int
-		onMembers, onEtcd string // texts between bars
+		onMembers, onEtcd string // the expected texts, separated by "|"
 	}{
 		"power cut":   {crash, 3, "1 outage|all its servers were down", "1 outage|all its servers were down"},
 		"two crash":   {crash, 2, "1 outage|no majority, because n0 and n1 were down", none},
@@ -46,18 +46,18 @@ func TestIncidentTellsTheQuorumsOutages(t *testing.T) {
 		"rolling":     {roll, 3, none, none},
 	} {
 		onBothSetups(t, name, func(s *site) {
-			s.plantHBase()
+			s.createHBaseZnodes()
 			since := fmt.Sprint(time.Now().Unix())
 			time.Sleep(3 * time.Second) // until the history has the cluster
-			c.trouble(s, s.servers[:c.victims])
-			s.whole()
+			c.fault(s, s.servers[:c.victims])
+			s.awaitAll()
 			want := c.onMembers
 			if s.etcd != nil {
 				want = c.onEtcd
 			}
 			for _, h := range s.servers {
 				command := []string{"incident", "--since", since, "--admin", h.AdminAddr()}
-				peer.Prints(s, patience, h.Binary(), command, strings.Split(want, "|")...)
+				peer.Prints(s, waitLimit, h.Binary(), command, strings.Split(want, "|")...)
 			}
 		})
 	}

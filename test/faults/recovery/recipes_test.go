@@ -13,7 +13,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// recipe stages a disaster, follows the manual, and notes in the drill what the page promises.
+// recipe stages a disaster, follows the manual's instructions for it, and records in the drill what the manual
+// promises.
 type recipe struct {
 	name   string
 	follow func(*drill)
@@ -55,11 +56,11 @@ func (d *drill) deletedHBase() {
 	saved, at := d.tree, d.moment()
 	d.run(d.servers[0], "hquorum zk --zk "+d.servers[0].Addr()+" deleteall --force /hbase")
 	save := manual.Read(d.T, "backups.md", "`/hbase` was deleted").Block()
-	d.paste(d.servers[0], strings.Replace(save, "03:11", at, 1))
+	d.runCommands(d.servers[0], strings.Replace(save, "03:11", at, 1))
 	d.restore(saved)
 }
 
-// restore restores last.snap, which must have the tree saved.
+// restore restores last.snap, which must contain the tree given as saved.
 func (d *drill) restore(saved tree) {
 	page := manual.Read(d.T, "backups.md", "## Restoring")
 	page.Says("A restore ends all sessions")
@@ -72,7 +73,7 @@ func (d *drill) restore(saved tree) {
 	page.Says("Start that member, and then the empty ones")
 	d.each(start, d.servers[0])
 	d.each(launch, d.servers[1:]...)
-	d.tree, d.sessionsEnd, d.witness = saved, true, nil
+	d.tree, d.sessionsEnd, d.historyServer = saved, true, nil
 }
 
 func (d *drill) replacedMachine() {
@@ -98,11 +99,11 @@ func (d *drill) newAddresses() {
 		h.Replace(h.Binary(), "--members", members)
 	}
 	page.Says("On the member that stopped last, run [the commands above]")
-	d.paste(last, d.survival())
+	d.runCommands(last, d.surviveCommands())
 	d.each(launch, last)
 	page.Says("start them empty")
 	d.each(wipe, others...)
-	d.survived()
+	d.awaitSurvivor()
 }
 
 func (d *drill) lostTree() {
@@ -121,8 +122,8 @@ func (d *drill) lostTree() {
 	page.Says("the only copy is in the servers' memory")
 	page.Says("Stop all servers")
 	d.each(stop, d.servers...)
-	d.paste(d.servers[0], page.Block())
-	d.paste(d.servers[0], page.Block())
+	d.runCommands(d.servers[0], page.Block())
+	d.runCommands(d.servers[0], page.Block())
 	page.Says("Start the servers")
 	d.each(launch, d.servers...)
 	d.sessionsEnd = true

@@ -8,7 +8,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// restoredEtcd has one server that knows nothing of the lost writes, and one that has restarted among them.
+// restoredEtcd restores etcd from a backup. One server knows nothing of the lost writes, and another one has restarted
+// between them.
 func (d *drill) restoredEtcd() {
 	unaware, backup, saved := d.servers[2], filepath.Join(d.TempDir(), "backup"), d.tree
 	d.each(stop, unaware)
@@ -17,7 +18,7 @@ func (d *drill) restoredEtcd() {
 	d.each(stop, d.servers[0])
 	d.each(start, d.servers[0])
 	d.work()
-	d.remember()
+	d.rememberPast()
 	if d.random.IntN(2) == 0 {
 		d.each(wipe, unaware)
 	}
@@ -33,13 +34,13 @@ func (d *drill) restoredEtcd() {
 	d.tree, d.sessionsEnd = saved, true
 	d.shuffle()
 	for i, h := range d.servers {
-		cannotTell := h == unaware && hadOption(h)
+		cannotKnow := h == unaware && hadOption(h)
 		d.each(launchRestored, h)
 		if i > 0 {
 			continue
 		}
-		d.must(h.Ready(d.Context(), patience))
-		if !cannotTell {
+		d.must(h.Ready(d.Context(), waitLimit))
+		if !cannotKnow {
 			d.checkLock()
 		} else if !h.Said("It cannot tell") { // the next server ends the sessions
 			d.Errorf("the server has logged\n%s\nwant it to say that it cannot tell", h.LogTail(20))
@@ -47,7 +48,7 @@ func (d *drill) restoredEtcd() {
 	}
 }
 
-// launchRestored starts a server with --restored. Its next start is without.
+// launchRestored starts a server with --restored, for this start only.
 func launchRestored(h *peer.Hquorum) error {
 	h.SetEnv("HQUORUM_RESTORED=true")
 	defer h.SetEnv()
@@ -60,10 +61,10 @@ func hadOption(h *peer.Hquorum) bool {
 	return err == nil
 }
 
-// twoRestores has no start without the option in between.
+// twoRestores restores etcd twice, with no start without --restored in between.
 func (d *drill) twoRestores() {
 	d.restoredEtcd()
-	d.whole()
+	d.awaitAll()
 	d.work()
 	d.restoredEtcd()
 }
@@ -71,18 +72,18 @@ func (d *drill) twoRestores() {
 // leftoverOption restarts all servers with the option of an earlier restore, and then removes it.
 func (d *drill) leftoverOption() {
 	d.restoredEtcd()
-	d.whole()
+	d.awaitAll()
 	d.work()
 	d.each([]func(*peer.Hquorum) error{kill, stop}[d.random.IntN(2)], d.servers...)
 	d.each(launchRestored, d.servers...)
-	d.whole()
+	d.awaitAll()
 	d.sessionsEnd = false
 	d.checkLock()
-	d.prints(d.servers[0], "doctor", "Q25", "Remove --restored")
+	d.awaitOutput(d.servers[0], "doctor", "Q25", "Remove --restored")
 	for _, h := range d.servers {
 		d.each(stop, h)
 		d.each(start, h)
 	}
-	d.whole()
-	d.lacks(d.servers[0], "Q25")
+	d.awaitAll()
+	d.awaitResolved(d.servers[0], "Q25")
 }

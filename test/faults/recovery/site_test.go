@@ -16,8 +16,8 @@ import (
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
 
-// patience bounds each wait of the operator.
-const patience = 90 * time.Second
+// waitLimit bounds each wait of the operator.
+const waitLimit = 90 * time.Second
 
 // site is three servers, as their operator sees them.
 type site struct {
@@ -36,7 +36,7 @@ func newSite(t *testing.T, external bool) *site {
 	}
 	s.servers = peer.Serve(t, 3, o)
 	s.must(os.Symlink(s.servers[0].Binary(), filepath.Join(s.dir, "hquorum")))
-	s.whole()
+	s.awaitAll()
 	return s
 }
 
@@ -70,17 +70,17 @@ func (s *site) each(do func(*peer.Hquorum) error, servers ...*peer.Hquorum) {
 }
 
 func kill(h *peer.Hquorum) error   { return h.Kill() }
-func stop(h *peer.Hquorum) error   { return h.Terminate(patience) }
+func stop(h *peer.Hquorum) error   { return h.Terminate(waitLimit) }
 func launch(h *peer.Hquorum) error { return h.Launch() }
 func start(h *peer.Hquorum) error  { return h.Restart() }
 func wipe(h *peer.Hquorum) error   { return os.RemoveAll(h.DataDir()) }
 
-// whole waits until each server serves, and counts all three.
-func (s *site) whole() {
+// awaitAll waits until each server serves, and counts all three.
+func (s *site) awaitAll() {
 	s.Helper()
 	for _, h := range s.servers {
-		s.must(h.Ready(s.Context(), patience))
-		poll.UntilNil(s, patience, "3 of 3 members", func() error {
+		s.must(h.Ready(s.Context(), waitLimit))
+		poll.UntilNil(s, waitLimit, "3 of 3 members", func() error {
 			answer, err := http.Get("http://" + h.AdminAddr() + "/v1/members")
 			if err != nil {
 				return err
@@ -96,19 +96,19 @@ func (s *site) whole() {
 	}
 }
 
-// prints waits until a command that asks a server prints all of want.
-func (s *site) prints(h *peer.Hquorum, command string, want ...string) {
+// awaitOutput waits until a command that asks a server prints all of want.
+func (s *site) awaitOutput(h *peer.Hquorum, command string, want ...string) {
 	s.Helper()
-	peer.Prints(s, patience, h.Binary(), []string{command, "--admin", h.AdminAddr()}, want...)
+	peer.Prints(s, waitLimit, h.Binary(), []string{command, "--admin", h.AdminAddr()}, want...)
 }
 
-// lacks waits until the doctor no longer reports a rule.
-func (s *site) lacks(h *peer.Hquorum, rule string) {
+// awaitResolved waits until the doctor no longer reports a rule.
+func (s *site) awaitResolved(h *peer.Hquorum, rule string) {
 	s.Helper()
-	poll.Until(s, patience, "the end of "+rule, func() bool {
-		said, _ := s.shell(h, "hquorum doctor") // findings set the exit code
-		current, _, _ := strings.Cut(said, "\nResolved")
-		return strings.Contains(said, "/hbase") && !strings.Contains(current, rule)
+	poll.Until(s, waitLimit, "the end of "+rule, func() bool {
+		output, _ := s.shell(h, "hquorum doctor") // findings set the exit code
+		current, _, _ := strings.Cut(output, "\nResolved")
+		return strings.Contains(output, "/hbase") && !strings.Contains(current, rule)
 	})
 }
 
@@ -130,7 +130,7 @@ func (s *site) shell(h *peer.Hquorum, script string) (string, error) {
 	return string(out), err
 }
 
-// run is shell for a script that must succeed.
+// run is like shell, but fails the test if the script fails.
 func (s *site) run(h *peer.Hquorum, script string) string {
 	s.Helper()
 	out, err := s.shell(h, script)
@@ -138,8 +138,8 @@ func (s *site) run(h *peer.Hquorum, script string) string {
 	return out
 }
 
-// paste runs one command after the other, and plays systemd.
-func (s *site) paste(h *peer.Hquorum, commands string) {
+// runCommands runs commands from the manual one after the other, and stands in for systemctl.
+func (s *site) runCommands(h *peer.Hquorum, commands string) {
 	s.Helper()
 	for line := range strings.Lines(commands) {
 		switch strings.TrimSpace(line) {

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// survival returns the manual's commands for the last member, apart from the one that starts it.
-func (d *drill) survival() string {
+// surviveCommands returns the manual's commands for the last surviving member, without the one that starts it.
+func (d *drill) surviveCommands() string {
 	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
 	page.Says("it ends all sessions")
 	commands, starts := strings.CutSuffix(page.Block(), "systemctl start hquorum\n")
@@ -39,15 +39,15 @@ func (d *drill) loseTwo() {
 	d.each(wipe, d.servers[1:]...)
 }
 
-// survived waits for the survivor, and starts the others. Nobody has stopped the lock's holder.
-func (d *drill) survived() {
-	d.must(d.servers[0].Ready(d.Context(), patience))
+// awaitSurvivor waits for the survivor, and starts the others. Nobody has stopped the lock's holder.
+func (d *drill) awaitSurvivor() {
+	d.must(d.servers[0].Ready(d.Context(), waitLimit))
 	d.each(launch, d.servers[1:]...)
 	d.sessionsEnd = true
-	d.prints(d.servers[0], "doctor", "Q10", "may be lost")
+	d.awaitOutput(d.servers[0], "doctor", "Q10", "may be lost")
 }
 
-// twoLostDisks may have a survivor that has missed the last writes, and the lock among them.
+// twoLostDisks destroys two members. At random, the survivor has missed the last writes, including the lock.
 func (d *drill) twoLostDisks() {
 	if saved, lags := d.tree, d.random.IntN(2) == 0; lags {
 		d.each(stop, d.servers[0])
@@ -55,9 +55,9 @@ func (d *drill) twoLostDisks() {
 		d.tree = saved
 	}
 	d.loseTwo()
-	d.paste(d.servers[0], d.survival())
+	d.runCommands(d.servers[0], d.surviveCommands())
 	d.each(launch, d.servers[0])
-	d.survived()
+	d.awaitSurvivor()
 }
 
 // moveToDisk restarts members on a disk that can hang. end starts them on a sound disk again.
@@ -69,7 +69,7 @@ func (d *drill) moveToDisk(members ...*peer.Hquorum) (disk *lab.Disk, end func()
 		d.each(stop, h)
 		d.each(start, h)
 		h.SetEnter()
-		d.whole()
+		d.awaitAll()
 	}
 	return disk, func() { d.each(kill, members...); d.must(disk.Close()); d.each(launch, members...) }
 }
@@ -78,12 +78,13 @@ func (d *drill) moveToDisk(members ...*peer.Hquorum) (disk *lab.Disk, end func()
 func (d *drill) stall(disk *lab.Disk) {
 	c := d.connect(d.servers[0])
 	defer c.Close()
-	// Greetings show the last restart's generation up to 100 ms late. For a hang before that, see TestStaleHungMember.
+	// A handshake shows the generation of the last restart up to 100 ms late. TestStaleHungMember covers a hang before
+	// that.
 	time.Sleep(time.Second)
 	disk.Stalled.Store(true)
 }
 
-// twoHungDisks has an operator who does not stop the members whose disks hang, until the survivor names them.
+// twoHungDisks simulates an operator who stops the members whose disks hang only after the survivor has named them.
 func (d *drill) twoHungDisks() {
 	survivor, hung := d.servers[0], slices.Clone(d.servers[1:])
 	disk, end := d.moveToDisk(hung...)
@@ -94,22 +95,22 @@ func (d *drill) twoHungDisks() {
 	d.stall(disk)
 	names := []string{hung[0].Option("--name"), hung[1].Option("--name")}
 	slices.Sort(names)
-	d.prints(survivor, "doctor", "Q1", "disks that hang, on "+strings.Join(names, " and "), "member survive")
+	d.awaitOutput(survivor, "doctor", "Q1", "disks that hang, on "+strings.Join(names, " and "), "member survive")
 
-	d.paste(survivor, d.survival())
+	d.runCommands(survivor, d.surviveCommands())
 	d.each(launch, survivor)
 	for i, h := range hung {
 		for _, left := range hung[i:] {
-			d.prints(survivor, "health", left.Option("--name")+" hangs", "stop hquorum on")
+			d.awaitOutput(survivor, "health", left.Option("--name")+" hangs", "stop hquorum on")
 		}
 		d.each(kill, h)
 	}
 	d.loseTwo()
-	d.survived()
+	d.awaitSurvivor()
 }
 
-// TestStaleHungMember has a member that has hung since before the quorum's last generation. The survivor does not wait
-// for it, so it must give way when it wakes up.
+// TestStaleHungMember makes a member hang before the quorum's last generation begins. The survivor does not wait for
+// that member, so the member must give way when it wakes up.
 func TestStaleHungMember(t *testing.T) {
 	suite.In(t, suite.Recovery)
 	t.Parallel()
@@ -118,61 +119,62 @@ func TestStaleHungMember(t *testing.T) {
 		disk, end := d.moveToDisk(hung)
 		defer end()
 		d.stall(disk)
-		d.prints(survivor, "doctor", "Member "+hung.Option("--name")+" serves no clients")
+		d.awaitOutput(survivor, "doctor", "Member "+hung.Option("--name")+" serves no clients")
 		d.each(stop, survivor)
 		d.each(start, survivor)
 		d.work()
 		d.connect(survivor).Close()
 		d.each(kill, d.servers[2])
 
-		d.paste(survivor, d.survival())
+		d.runCommands(survivor, d.surviveCommands())
 		d.each(start, survivor)
 		disk.Heal()
-		poll.Until(d, patience, "the woken member to give way", func() bool { return hung.Said("was removed") })
+		poll.Until(d, waitLimit, "the woken member to give way", func() bool { return hung.Said("was removed") })
 		d.loseTwo()
-		d.survived()
+		d.awaitSurvivor()
 	}})
 }
 
 // needlessSurvivor runs the recipe while the others serve. It must neither lose a write nor end a session.
 func (d *drill) needlessSurvivor() {
-	d.paste(d.servers[0], d.survival())
+	d.runCommands(d.servers[0], d.surviveCommands())
 	d.work()
 	d.rejoin()
 }
 
-// rejoin starts the first server, which must give up its data, and returns the command that puts that back.
+// rejoin starts the first server, which must set its data aside, and returns the logged command that puts the data
+// back.
 func (d *drill) rejoin() (putBack string) {
 	h := d.servers[0]
 	d.each(launch, h)
-	d.whole()
-	poll.Until(d, patience, "the advice to delete the old data", func() bool { return h.Said("no longer need") })
+	d.awaitAll()
+	poll.Until(d, waitLimit, "the advice to delete the old data", func() bool { return h.Said("no longer need") })
 	log, err := os.ReadFile(h.LogFile)
 	d.must(err)
 	commands := regexp.MustCompile("put it back with `(.*?)`").FindAllSubmatch(log, -1)
 	if !h.Said("gave up") || commands == nil {
 		d.Fatalf("the survivor has logged\n%s\nwant it to give up, and to say how to put its data back", log)
 	}
-	d.witness = nil // its history has gone aside, too
+	d.historyServer = nil // its history was moved aside, too
 	return string(commands[len(commands)-1][1])
 }
 
-// dataPutBack loses the others after a survivor has given up.
+// dataPutBack loses the other members after a survivor has set its data aside, and then puts that data back.
 func (d *drill) dataPutBack() {
 	h, saved := d.servers[0], d.tree
-	d.paste(h, d.survival())
+	d.runCommands(h, d.surviveCommands())
 	d.work()
 	putBack := d.rejoin()
 	d.loseTwo()
 	d.each(stop, h)
 	d.run(h, putBack)
 	d.each(launch, h)
-	d.tree, d.witness = saved, h
-	d.survived()
+	d.tree, d.historyServer = saved, h
+	d.awaitSurvivor()
 }
 
-// TestLeaveAfterSurvival goes back to ZooKeeper from a member that has missed a lock. Its holder must not find its
-// session there.
+// TestLeaveAfterSurvival goes back to ZooKeeper from a member that has missed the creation of a lock. The lock's holder
+// must not find its session on ZooKeeper.
 func TestLeaveAfterSurvival(t *testing.T) {
 	suite.In(t, suite.Recovery)
 	t.Parallel()
@@ -186,7 +188,7 @@ func TestLeaveAfterSurvival(t *testing.T) {
 	commands := manual.Read(t, "moving.md", "### Without a majority").Block()
 	d.run(h, strings.ReplaceAll(commands, "/var/lib/zookeeper", "zookeeper"))
 	d.run(h, "hquorum snapshot save --zk-data zookeeper left.snap")
-	d.lists(h, "hquorum snapshot inspect left.snap "+parent, saved)
+	d.wantListing(h, "hquorum snapshot inspect left.snap "+parent, saved)
 	got := d.run(h, "hquorum snapshot inspect -o json left.snap")
 	if !regexp.MustCompile(`"sessions": 0\b`).MatchString(got) {
 		t.Errorf("ZooKeeper gets %s; want no session", got)

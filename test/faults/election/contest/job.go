@@ -15,7 +15,8 @@ import (
 	"github.com/hquorum/hquorum/test/faults/election/judge"
 )
 
-// job is the life of a copy that calls election.Run with a port. All lives of a candidate have the same address.
+// job runs one process of a candidate that calls election.Run with a port. All processes of a candidate have the same
+// address.
 func (a *Arena) job(b *body, port uint16) {
 	dial := func(ctx context.Context) (net.Conn, error) {
 		c, err := b.net.dial(ctx)
@@ -24,7 +25,7 @@ func (a *Arena) job(b *body, port uint16) {
 		}
 		return &tap{Conn: c, b: b}, nil
 	}
-	defer context.AfterFunc(b.ctx, func() { // it takes back what it may have made
+	defer context.AfterFunc(b.ctx, func() { // Run deletes any znode that it may have created
 		if life, _, _ := b.session(); life != nil {
 			a.rec.act(judge.Resign, life.Session)
 		}
@@ -44,7 +45,8 @@ func (a *Arena) job(b *body, port uint16) {
 	}
 }
 
-// work is a job's. It takes up to all the time that it has to stop, and its term counts as lost only then.
+// work is the function that the job passes to election.Run. It may use all the time that it is given to stop, and its
+// term counts as lost only after that.
 func (b *body) work(ctx context.Context, term *election.Term, life *judge.Life) {
 	a := b.c.a
 	if n := a.working.Add(1); n > 1 {
@@ -66,12 +68,12 @@ func (b *body) work(ctx context.Context, term *election.Term, life *judge.Life) 
 	}
 }
 
-// tap reads off a connection what Run keeps to itself: its session and its name.
+// tap wraps a connection to find out what election.Run does not expose: the session ID and the candidate's name.
 type tap struct {
 	net.Conn
-	b        *body
-	greeting []byte
-	session  atomic.Int64
+	b         *body
+	handshake []byte
+	session   atomic.Int64
 }
 
 // sessionEnd is where the session's id ends in a ConnectResponse, after its length, a version and a timeout.
@@ -81,9 +83,9 @@ var backupName = regexp.MustCompile(`/backup-masters/([^,]+,\d+,\d+)`)
 
 func (t *tap) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
-	if len(t.greeting) < sessionEnd {
-		if t.greeting = append(t.greeting, p[:n]...); len(t.greeting) >= sessionEnd {
-			t.session.Store(int64(binary.BigEndian.Uint64(t.greeting[sessionEnd-8:])))
+	if len(t.handshake) < sessionEnd {
+		if t.handshake = append(t.handshake, p[:n]...); len(t.handshake) >= sessionEnd {
+			t.session.Store(int64(binary.BigEndian.Uint64(t.handshake[sessionEnd-8:])))
 		}
 	}
 	return n, err
@@ -92,7 +94,7 @@ func (t *tap) Read(p []byte) (int, error) {
 func (t *tap) Write(p []byte) (int, error) {
 	life, _, _ := t.b.session()
 	if name, id := backupName.FindSubmatch(p), t.session.Load(); name != nil && (life == nil || life.Session != id) {
-		// With an address of its own, the judge lets no other life depose it.
+		// Each life gets a unique address, so that package judge allows no other life to depose it.
 		born := t.b.c.a.rec.born(judge.Life{Name: string(name[1]), Address: fmt.Sprint(id), Session: id})
 		t.b.set(func() { t.b.life = born })
 	}

@@ -1,4 +1,5 @@
-// Command job is the manual's job in a process of its own, to be paused and killed. It prints "leads" and "stops".
+// Command job runs the manual's example of a leader-elected job as a separate process, which tests can pause and kill.
+// It prints "leads" and "stops".
 package main
 
 import (

@@ -16,8 +16,8 @@ func Check(h *History) ([]Violation, Figures) {
 		w.order(r)
 		w.ending(i)
 	}
-	if len(w.moments) > 3+len(w.reigns)/1000 { // too many to be chance
-		w.out = append(w.out, w.moments...)
+	if len(w.tolerated) > 3+len(w.reigns)/1000 { // too many to be chance
+		w.out = append(w.out, w.tolerated...)
 	}
 	w.wellness()
 	return w.out, w.figures()
@@ -114,8 +114,9 @@ func (w *walk) order(r *Reign) {
 		return
 	}
 	switch {
-	case !r.queued && r.left: // its request was on its way
-		w.moments = append(w.moments, Violation{"E8", r.From, r.Began, r.Life.Name + " won and was not in the queue any more"})
+	case !r.queued && r.leftRecently: // its request was on its way
+		w.tolerated = append(w.tolerated,
+			Violation{"E8", r.From, r.Began, r.Life.Name + " won and was not in the queue any more"})
 	case !r.queued:
 		w.violate("E8", r.From, r.Began, "%s won and was not in the queue", r.Life.Name)
 	case !r.first:
@@ -145,7 +146,7 @@ func (w *walk) ending(i int) {
 	v := Violation{"E9", r.To, r.Ended, fmt.Sprintf("the znode of %s (session %x) was deleted by nobody who may", name, r.Session)}
 	for i--; i >= 0 && w.reigns[i].Ended >= r.Ended-moment; i-- {
 		if w.licensed(w.reigns[i], r.Ended, false) {
-			w.moments = append(w.moments, v)
+			w.tolerated = append(w.tolerated, v)
 			return
 		}
 	}
@@ -193,7 +194,7 @@ func (w *walk) wellness() {
 	there := map[string]bool{}
 	for _, b := range w.backups {
 		if b.at <= w.h.End {
-			there[b.name] = b.there
+			there[b.name] = b.exists
 		}
 	}
 	for name, is := range there {

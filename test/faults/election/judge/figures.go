@@ -46,7 +46,7 @@ func (w *walk) figures() Figures {
 	for _, x := range w.h.Writes {
 		f["writes "+string(x.Answer)]++
 	}
-	f["requests that came too late"] = len(w.moments)
+	f["requests that came too late"] = len(w.tolerated)
 	f["elections told"] = len(w.h.Elected)
 	return f
 }

@@ -11,45 +11,45 @@ import (
 
 // Reign is the period in which one session held the master's znode.
 type Reign struct {
-	Epoch    int64 // the zxid that created the znode
-	Session  int64
-	From, To int64 // revisions; To is 0 while it lasts
-	Began    time.Duration
-	Ended    time.Duration
-	Life     *Life // nil if no known candidate holds it
-	Term     *Term // nil if its holder never learned that it had won
-	ByEnd    bool  // it ended together with its session
-	Replaced bool  // it ended because another znode replaced it
-	first    bool  // its holder was first in the queue
-	queued   bool  // its holder was in the queue
-	left     bool  // its holder left the queue no longer than held ago
+	Epoch        int64 // the zxid that created the znode
+	Session      int64
+	From, To     int64 // revisions; To is 0 while it lasts
+	Began        time.Duration
+	Ended        time.Duration
+	Life         *Life // nil if no known candidate holds it
+	Term         *Term // nil if its holder never learned that it had won
+	ByEnd        bool  // it ended together with its session
+	Replaced     bool  // it ended because another znode replaced it
+	first        bool  // its holder was first in the queue
+	queued       bool  // its holder was in the queue
+	leftRecently bool  // its holder left the queue within the time that a request may be held
 }
 
-// place is a candidate's place in the queue.
-type place struct {
-	name string
-	born int64 // revision
+// queueEntry is a candidate's place in the queue.
+type queueEntry struct {
+	name    string
+	created int64 // revision
 }
 
 // backupChange records that a backup master's znode was created or deleted.
 type backupChange struct {
-	name  string
-	there bool
-	at    time.Duration
+	name   string
+	exists bool
+	at     time.Duration
 }
 
 // walk is the state of the single pass over the revisions.
 type walk struct {
-	h       *History
-	master  string // the path of the master's znode
-	reigns  []*Reign
-	offices map[string]bool          // the keys of active masters
-	queue   map[string]place         // by key
-	left    map[string]time.Duration // when each candidate left the queue, by name
-	backups []backupChange
-	landed  map[string]int64 // key of a write → revision
-	out     []Violation
-	moments []Violation // violations that chance explains, if there are few
+	h          *History
+	master     string // the path of the master's znode
+	reigns     []*Reign
+	masterKeys map[string]bool          // the keys of active masters
+	queue      map[string]queueEntry    // by key
+	left       map[string]time.Duration // when each candidate left the queue, by name
+	backups    []backupChange
+	landed     map[string]int64 // key of a write → revision
+	out        []Violation
+	tolerated  []Violation // violations that chance explains, if there are few
 
 	lives map[int64]*Life
 	terms map[int64]*Term // by epoch
@@ -57,7 +57,7 @@ type walk struct {
 
 func newWalk(h *History) *walk {
 	w := &walk{
-		h: h, master: h.Parent + "/master", offices: map[string]bool{}, queue: map[string]place{},
+		h: h, master: h.Parent + "/master", masterKeys: map[string]bool{}, queue: map[string]queueEntry{},
 		left: map[string]time.Duration{}, landed: map[string]int64{}, lives: map[int64]*Life{}, terms: map[int64]*Term{},
 	}
 	for _, l := range h.Lives {
@@ -84,8 +84,8 @@ func (w *walk) violate(property string, rev int64, at time.Duration, format stri
 	w.out = append(w.out, Violation{property, rev, at, fmt.Sprintf(format, args...)})
 }
 
-// now returns the current reign, or nil if there is none.
-func (w *walk) now() *Reign {
+// current returns the current reign, or nil if there is none.
+func (w *walk) current() *Reign {
 	if n := len(w.reigns); n > 0 && w.reigns[n-1].To == 0 {
 		return w.reigns[n-1]
 	}
@@ -96,38 +96,39 @@ func (w *walk) revision(r Revision) {
 	for _, t := range r.Txns {
 		w.transaction(r, t)
 	}
-	office, queue := "o"+w.master+"/", "e"+w.master+"/"
+	masterPrefix, queuePrefix := "o"+w.master+"/", "e"+w.master+"/"
 	for _, e := range r.Events {
 		key, ours := strings.CutPrefix(e.Key, w.h.Prefix)
 		switch {
 		case !ours && !e.Delete:
 			w.landed[e.Key] = r.Rev
 		case !ours:
-		case strings.HasPrefix(key, office) && e.Delete:
-			delete(w.offices, key)
-		case strings.HasPrefix(key, office):
-			w.offices[key] = true
-		case strings.HasPrefix(key, queue) && e.Delete:
+		case strings.HasPrefix(key, masterPrefix) && e.Delete:
+			delete(w.masterKeys, key)
+		case strings.HasPrefix(key, masterPrefix):
+			w.masterKeys[key] = true
+		case strings.HasPrefix(key, queuePrefix) && e.Delete:
 			w.left[w.queue[key].name] = r.At
 			delete(w.queue, key)
-		case strings.HasPrefix(key, queue):
+		case strings.HasPrefix(key, queuePrefix):
 			if _, there := w.queue[key]; !there {
-				w.queue[key] = place{e.Value, r.Rev}
+				w.queue[key] = queueEntry{e.Value, r.Rev}
 			}
 		}
 	}
-	w.recorded(r)
+	w.checkMasterKeys(r)
 }
 
-// recorded checks that etcd has the active master's key, and no other such key.
-func (w *walk) recorded(r Revision) {
+// checkMasterKeys checks that etcd has the active master's key, and no other such key.
+func (w *walk) checkMasterKeys(r Revision) {
 	want := map[string]bool{}
-	if now := w.now(); now != nil {
+	if now := w.current(); now != nil {
 		want[fmt.Sprintf("o%s/%016x", w.master, now.Epoch)] = true
 	}
-	if !maps.Equal(w.offices, want) {
-		w.violate("E1", r.Rev, r.At, "etcd has the offices %v, and the tree %v", slices.Collect(maps.Keys(w.offices)), slices.Collect(maps.Keys(want)))
-		w.offices = want
+	if !maps.Equal(w.masterKeys, want) {
+		w.violate("E1", r.Rev, r.At, "etcd has the offices %v, and the tree %v",
+			slices.Collect(maps.Keys(w.masterKeys)), slices.Collect(maps.Keys(want)))
+		w.masterKeys = want
 	}
 }
 
@@ -148,7 +149,7 @@ func (w *walk) transaction(r Revision, t Txn) {
 
 // end records that t has ended the current reign.
 func (w *walk) end(r Revision, t Txn) {
-	now := w.now()
+	now := w.current()
 	if now == nil {
 		w.violate("E1", r.Rev, r.At, "a master's znode ended that had not begun")
 		return
@@ -159,7 +160,7 @@ func (w *walk) end(r Revision, t Txn) {
 }
 
 func (w *walk) begin(r Revision, zxid, session int64) {
-	if now := w.now(); now != nil {
+	if now := w.current(); now != nil {
 		w.violate("E1", r.Rev, r.At, "a master's znode was made where session %x has one", now.Session)
 		return
 	}
@@ -168,19 +169,21 @@ func (w *walk) begin(r Revision, zxid, session int64) {
 		begun.Term = t
 	}
 	if begun.Life != nil {
-		begun.queued, begun.first = w.place(begun.Life.Name)
+		begun.queued, begun.first = w.position(begun.Life.Name)
 		left, ever := w.left[begun.Life.Name]
-		begun.left = ever && r.At-left <= held
+		begun.leftRecently = ever && r.At-left <= held
 	}
 	w.reigns = append(w.reigns, begun)
 }
 
-// place reports whether a candidate is in the queue, and whether it is first.
-func (w *walk) place(name string) (queued, first bool) {
+// position reports whether a candidate is in the queue, and whether it is first.
+func (w *walk) position(name string) (queued, first bool) {
 	if len(w.queue) == 0 {
 		return false, false
 	}
-	oldest := slices.MinFunc(slices.Collect(maps.Values(w.queue)), func(a, b place) int { return cmp.Compare(a.born, b.born) })
+	oldest := slices.MinFunc(slices.Collect(maps.Values(w.queue)), func(a, b queueEntry) int {
+		return cmp.Compare(a.created, b.created)
+	})
 	for _, p := range w.queue {
 		queued = queued || p.name == name
 	}

@@ -134,7 +134,8 @@ func (q *quorum) startZooKeepers(ctx context.Context, size int) error {
 	}
 	q.leader = func() (server, error) {
 		for _, z := range servers {
-			if said, err := peer.FourLetters(z.Addr(), "srvr"); err == nil && strings.Contains(said, "Mode: leader") {
+			output, err := peer.FourLetters(z.Addr(), "srvr")
+			if err == nil && strings.Contains(output, "Mode: leader") {
 				return z, nil
 			}
 		}
