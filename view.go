@@ -22,7 +22,7 @@ func (q *Quorum) modelOf(parent string) (*hbasemodel.Model, error) {
 		return m, nil
 	}
 	m := hbasemodel.New(hbasemodel.Options{
-		Parents: []string{parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.KeepDepartures),
+		Parents: []string{parent}, KeepDepartures: cmp.Or(q.o.Server.KeepDepartures, record.DepartureRetention),
 	})
 	source, err := shimsource.New(q.Server(), parent)
 	if err == nil && !q.closed {

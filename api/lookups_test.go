@@ -19,7 +19,7 @@ import (
 // looking is a /v1 over a cluster whose servers answer look-ups, or do not.
 func looking(t *testing.T, meta, master payload.ServerName) http.Handler {
 	t.Helper()
-	l := apitest.Looking(t, meta, master)
+	l := apitest.MonitorWithLookups(t, meta, master)
 	return Handler((*front.Lookout)(l), Options{})
 }
 

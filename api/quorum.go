@@ -126,7 +126,7 @@ func (s *service) quorumRoutes(api quorumAPI) {
 			if err := s.checkNotLater("since", in.Since.Add(-maxClockSkew)); err != nil {
 				return nil, err
 			}
-			h, err := s.l.History(ctx, sourceapi.Changed{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
+			h, err := s.l.History(ctx, sourceapi.ChangeFilter{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
 			return &History{s.l.State(), h}, asked(err)
 		})
 	get(api, "/v1/diff", tagQuorum, "What has changed since a given time",

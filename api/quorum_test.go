@@ -16,8 +16,8 @@ var (
 	active, backup            = apitest.Active, apitest.Backup
 	rs1, rs2, dead            = apitest.RS1, apitest.RS2, apitest.Dead
 	about, server             = apitest.About, apitest.Server
-	newQuorum, furnished      = apitest.NewQuorum, apitest.Furnished
-	watched, reach, ask       = apitest.Watched, apitest.Reach, apitest.Ask
+	newQuorum, furnished      = apitest.NewQuorum, apitest.SampleQuorum
+	watched, reach, ask       = apitest.Monitor, apitest.Await, apitest.Ask
 )
 
 // told knows a quorum without following it: nothing happens but what the test does.

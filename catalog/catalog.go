@@ -172,7 +172,7 @@ func (c *Catalog) ask(ctx context.Context, method string, in, out hbaserpc.Messa
 		if err != nil {
 			return err
 		}
-		err = hbaseclient.Ask(&c.silence, master, time.Now, func() error {
+		err = hbaseclient.CallUnlessSilent(&c.silence, master, time.Now, func() error {
 			_, err := c.o.RPC.Call(ctx, master.Address(), hbaserpc.MasterService, method, in, nil, out)
 			return err
 		})

@@ -88,7 +88,7 @@ func (c *candidacy) contend(ctx, first context.Context) (s zkclient.Observation,
 	for range attempts(ctx) {
 		passed := first.Err() != nil
 		if passed {
-			s, err = zkclient.Look(ctx, c.Client, c.master()) // a create of unknown outcome is over then
+			s, err = zkclient.SyncAndWatch(ctx, c.Client, c.master()) // a create of unknown outcome is over then
 		} else if err = c.create(ctx, first); err == nil {
 			s, err = c.look(ctx)
 		}

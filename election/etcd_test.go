@@ -308,7 +308,7 @@ func (s slow) Txn(ctx context.Context, r *pb.TxnRequest, options ...grpc.CallOpt
 // office returns the key of who is in office, of which there must be one.
 func (h *house) office() string {
 	h.t.Helper()
-	resp, err := h.etcd.Client.Get(h.t.Context(), prefix+record.OfficePrefix+master+"/", clientv3.WithPrefix())
+	resp, err := h.etcd.Client.Get(h.t.Context(), prefix+record.RegistrationPrefix+master+"/", clientv3.WithPrefix())
 	if err != nil || len(resp.Kvs) != 1 {
 		h.t.Fatalf("%v, %v: want one key", resp, err)
 	}

@@ -58,7 +58,7 @@ func (c *candidacy) recorded(ctx context.Context, epoch int64, data []byte) erro
 	if err != nil || len(resp.Kvs) > 0 && bytes.HasSuffix(resp.Kvs[0].Value, data) {
 		return err
 	}
-	s, err := zkclient.Look(ctx, c.Client, c.master())
+	s, err := zkclient.SyncAndWatch(ctx, c.Client, c.master())
 	switch {
 	case err != nil:
 		return err

@@ -97,7 +97,7 @@ func (o Options) backup() string  { return o.backups() + "/" + o.Server.String()
 
 // officeKey is the key that etcd has while the master's znode of that epoch is there.
 func (o Options) officeKey(epoch int64) string {
-	return o.Prefix + record.OfficeKey(znode.Path(o.master()), znode.Zxid(epoch))
+	return o.Prefix + record.RegistrationKey(znode.Path(o.master()), znode.Zxid(epoch))
 }
 
 // data is what the candidate's znodes hold. Its salt tells one campaign's znode

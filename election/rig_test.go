@@ -270,7 +270,7 @@ func (j *java) stand() {
 // elects says that a call is the commit that puts a master's znode.
 func elects(c memstore.Call) bool {
 	return slices.ContainsFunc(c.Txn.Ops, func(op store.Op) bool {
-		return strings.HasPrefix(string(op.Key), record.OfficePrefix+master+"/") && !op.Delete
+		return strings.HasPrefix(string(op.Key), record.RegistrationPrefix+master+"/") && !op.Delete
 	})
 }
 

@@ -121,7 +121,7 @@ func (t *Term) hold(closing, hbase context.Context) {
 		}
 	})
 	defer doubt.Stop()
-	for s, err := range zkclient.Keep(t.ctx, t.c.Client, t.c.master(), t.epoch, nil) {
+	for s, err := range zkclient.WatchWhileHeld(t.ctx, t.c.Client, t.c.master(), t.epoch, nil) {
 		if err != nil {
 			continue
 		}

@@ -90,7 +90,7 @@ func (c *Cluster) startQuorum() {
 	var err error
 	c.server, err = zkserver.New(ctx, zkserver.Config{
 		MaxClientCnxns: -1,
-		Noted:          func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
+		Noted:          func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) },
 	}, mem.New())
 	c.must(err)
 	c.t.Cleanup(func() {

@@ -48,7 +48,7 @@ func (r *Registration) create(ctx context.Context) (zkclient.Observation, error)
 
 // mine looks whether the znode is this session's, and notes which it is.
 func (r *Registration) mine(ctx context.Context) (zkclient.Observation, error) {
-	s, err := zkclient.Look(ctx, r.client, r.path)
+	s, err := zkclient.SyncAndWatch(ctx, r.client, r.path)
 	switch {
 	case err != nil:
 		return s, err

@@ -10,7 +10,7 @@ import (
 )
 
 // A third of the timeout without an answer is suspect: at least two looks in a row brought none.
-const doubts = zkclient.Looks / 2
+const doubts = zkclient.ReadsPerTimeout / 2
 
 var (
 	errUnanswered   = errors.New("liveness: the quorum does not answer")
@@ -30,7 +30,7 @@ func (r *Registration) keep(ctx, hbase context.Context) {
 	seen, again := make(chan looked), make(chan struct{}, 1)
 	r.group.Go(func() {
 		defer close(seen)
-		for s, err := range zkclient.Keep(ctx, r.client, r.path, r.czxid, again) {
+		for s, err := range zkclient.WatchWhileHeld(ctx, r.client, r.path, r.czxid, again) {
 			select {
 			case seen <- looked{s, err}:
 			case <-ctx.Done():

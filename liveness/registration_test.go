@@ -103,7 +103,7 @@ func TestComesBack(t *testing.T) {
 			t.Errorf("told %v later", time.Since(cut))
 		}
 		// Heard last a look ago at most.
-		if left := s.Left(); left > timeout-timeout/10 || left < timeout-timeout/10-timeout/zkclient.Looks || s.Err == nil {
+		if left := s.Left(); left > timeout-timeout/10 || left < timeout-timeout/10-timeout/zkclient.ReadsPerTimeout || s.Err == nil {
 			t.Errorf("%+v, left %v", s, left)
 		}
 		time.Sleep(timeout / 2)
@@ -128,7 +128,7 @@ func TestShortBreak(t *testing.T) {
 		defer c.Close()
 		r := register(t, c, server("a", 100))
 		defer closing(t, r)
-		time.Sleep(time.Minute + timeout/zkclient.Looks/2) // between two looks
+		time.Sleep(time.Minute + timeout/zkclient.ReadsPerTimeout/2) // between two looks
 		l.cut()
 		next(t, r, Suspect)
 		l.mend()

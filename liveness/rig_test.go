@@ -23,7 +23,7 @@ const timeout = 12 * time.Second
 func serve(t *testing.T, id string, store *memstore.Store) *shim.Server {
 	t.Helper()
 	server, err := shim.New(t.Context(), shim.Config{
-		ID: id, MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
+		ID: id, MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) },
 	}, store)
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // attempt lets f ask the server of hbase:meta, again where that may help. It gives
 // when and in which era the question was asked that was answered.
 func (l *Locator) attempt(ctx context.Context, f func(asker) error) (read time.Time, era uint64, err error) {
-	if err := l.quorum.Tried(ctx); err != nil {
+	if err := l.quorum.AwaitFirstAttempt(ctx); err != nil {
 		return read, era, err
 	}
 	lost, again := false, false // a connection once; hbase:meta may answer now
@@ -32,7 +32,7 @@ func (l *Locator) attempt(ctx context.Context, f func(asker) error) (read time.T
 		}
 		fault := &MetaError{Server: m.Server, Gone: !m.ServerLives && !l.quorum.isCopy()}
 		if !fault.Gone {
-			err := hbaseclient.Ask(&l.silence, m.Server, l.o.Now, func() error { return f(asker{l.rpc, m.Server}) })
+			err := hbaseclient.CallUnlessSilent(&l.silence, m.Server, l.o.Now, func() error { return f(asker{l.rpc, m.Server}) })
 			if err == nil || errors.Is(err, ErrNoTable) || errors.Is(err, ErrNoRegion) {
 				return err
 			}

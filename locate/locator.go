@@ -346,7 +346,7 @@ func (l *Locator) fail(table payload.TableName, row string, err error) error {
 
 // meta finds hbase:meta itself.
 func (l *Locator) meta(ctx context.Context) (Location, error) {
-	if err := l.quorum.Tried(ctx); err != nil {
+	if err := l.quorum.AwaitFirstAttempt(ctx); err != nil {
 		return Location{}, l.fail(MetaTable, "", err)
 	}
 	m, err := l.quorum.meta()

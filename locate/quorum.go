@@ -40,7 +40,7 @@ func (q *quorum) servers() map[payload.ServerName]struct{} {
 
 // meta gives where hbase:meta is. The error matches ErrQuorum or ErrMeta.
 func (q *quorum) meta() (*hbasemodel.MetaLocation, error) {
-	if err := cmp.Or(q.Err(), q.Unseen()); err != nil {
+	if err := cmp.Or(q.Err(), q.ErrIfNotLoaded()); err != nil {
 		return nil, err
 	}
 	v, err := q.MetaLocations(q.parent)

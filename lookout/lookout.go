@@ -62,7 +62,7 @@ func New(o Options) *Lookout {
 		options.Checks = hbase.Check
 	}
 	l := monitor.New(options)
-	hbase.LookUp(l).Close() // it is open while Run runs
+	hbase.AttachLocators(l).Close() // it is open while Run runs
 	return (*Lookout)(l)
 }
 

@@ -47,7 +47,7 @@ func (h *DescribedEvent) Why() string {
 	case serverstate.Elected(h.Event):
 		return "elected"
 	}
-	return serverstate.LeaverOf(h.Event).Words()
+	return serverstate.DepartureOfEvent(h.Event).Words()
 }
 
 // Remark returns Note, without the words that Why already says.

@@ -81,7 +81,7 @@ func (c *Change) Meaning() string {
 	}
 	if c.Cause != "" {
 		left := hbasemodel.Event{Cause: c.Cause, Crashed: c.Crashed, Origin: hbasemodel.Origin{Path: c.Path}}
-		parts = append(parts, "("+serverstate.LeaverOf(left).Words()+")")
+		parts = append(parts, "("+serverstate.DepartureOfEvent(left).Words()+")")
 	}
 	return strings.Join(parts, ", ")
 }

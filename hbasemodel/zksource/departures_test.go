@@ -47,7 +47,7 @@ func newPair(t *testing.T, secondReports bool) *pair {
 	open := func(id string, tells bool) *zkserver.Server {
 		c := zkserver.Config{ID: id, MaxClientCnxns: -1}
 		if tells {
-			c.Noted = func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) }
+			c.Noted = func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) }
 		}
 		c.ProcessCluster = func(p znode.Path) znode.Path {
 			parent, _, _ := znodepaths.Below(string(p), nil)

@@ -34,7 +34,7 @@ type said struct {
 // there is one. The error matches hbasemodel.ErrNotTold if a server refused it, else
 // ErrUnreachable.
 func (s *Source) ask(ctx context.Context, word string) ([]said, error) {
-	if l := s.session.Load(); l != nil && l.NoWords() {
+	if l := s.session.Load(); l != nil && l.AvoidsFourLetterWords() {
 		return nil, errZetcd
 	}
 	byName := make([][]said, len(s.o.Servers))
@@ -74,7 +74,7 @@ func (s *Source) word(ctx context.Context, server, word string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	text, err := zkclient.Ask(ctx, nc, word)
+	text, err := zkclient.SendFourLetterWord(ctx, nc, word)
 	switch {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s does not answer %s: %w", server, word, ctx.Err())

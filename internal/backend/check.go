@@ -15,11 +15,11 @@ type Verdict string
 
 // The verdicts.
 const (
-	Good    Verdict = "ok"
-	Around  Verdict = "worked around"
-	Unknown Verdict = "not known" // etcd does not respond at the moment
-	Risky   Verdict = "risky"     // it works, but its maintainers advise against it
-	Refused Verdict = "refused"   // hquorum does not start on it
+	Good         Verdict = "ok"
+	WorkedAround Verdict = "worked around"
+	Unknown      Verdict = "not known" // etcd does not respond at the moment
+	Risky        Verdict = "risky"     // it works, but its maintainers advise against it
+	Refused      Verdict = "refused"   // hquorum does not start on it
 )
 
 // Finding is the result of one check.
@@ -32,16 +32,16 @@ type Finding struct {
 
 // Report is what Check found.
 type Report struct {
-	Kind      Kind            `json:"kind"`
-	Version   string          `json:"version"`
-	Cluster   string          `json:"cluster,omitempty"` // id, in hex as etcd shows it
-	Endpoints []EndpointFound `json:"endpoints,omitempty"`
-	Findings  []Finding       `json:"findings"`
-	Usable    bool            `json:"usable"`
+	Kind      Kind             `json:"kind"`
+	Version   string           `json:"version"`
+	Cluster   string           `json:"cluster,omitempty"` // id, in hex as etcd shows it
+	Endpoints []EndpointReport `json:"endpoints,omitempty"`
+	Findings  []Finding        `json:"findings"`
+	Usable    bool             `json:"usable"`
 }
 
-// EndpointFound describes one endpoint of an external etcd.
-type EndpointFound struct {
+// EndpointReport describes one endpoint of an external etcd.
+type EndpointReport struct {
 	Endpoint string `json:"endpoint"`
 	Version  string `json:"version,omitempty"`
 	Leader   bool   `json:"leader"`
@@ -62,7 +62,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	}
 	r := Report{Kind: externalKind(found.PD), Version: found.Version, Cluster: strconv.FormatUint(found.Cluster, 16)}
 	for _, e := range found.Endpoints {
-		r.Endpoints = append(r.Endpoints, EndpointFound(e))
+		r.Endpoints = append(r.Endpoints, EndpointReport(e))
 	}
 	r = r.with(found.Findings...)
 	r.Usable = found.Usable
@@ -83,10 +83,10 @@ func checkDir(ctx context.Context, c member.Config) (Report, error) {
 	if cluster, err := Manage(c.Dir.Path).Cluster(ctx); err == nil {
 		return r.running(cluster), nil
 	}
-	if err := c.Dir.Suits(); err != nil {
+	if err := c.Dir.CheckUsable(); err != nil {
 		return r, err
 	}
-	found, err := c.Dir.Survey(c.JournalDir)
+	found, err := c.Dir.Preflight(c.JournalDir)
 	return r.with(found...), err
 }
 

@@ -61,7 +61,7 @@ func (c EmbeddedConfig) memberConfig() member.Config {
 // others have started too. A single etcd listens on no port, so the returned client is its only one. ctx bounds the
 // start, which replays the WAL and so takes longer after a crash.
 func Embedded(ctx context.Context, c EmbeddedConfig) (*Backend, error) {
-	if err := c.memberConfig().Dir.Suits(); err != nil {
+	if err := c.memberConfig().Dir.CheckUsable(); err != nil {
 		return nil, err
 	}
 	if err := member.AwaitRoom(ctx, c.memberConfig()); err != nil {
@@ -156,7 +156,7 @@ func (s Stored) Load(ctx context.Context, each func(store.KV) error) (rev store.
 func CheckData(dir string) (err error) {
 	d := datadir.Dir{Path: dir, RequireData: true}
 	if !d.HasEtcd() {
-		return d.Suits()
+		return d.CheckUsable()
 	}
 	release, err := datadir.Lock(dir)
 	if err != nil {

@@ -194,7 +194,7 @@ func TestSwitchToSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := stranger.Greet(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
+	if r := stranger.Probe(t.Context(), plain); !strings.Contains(r.Failure, "requires TLS") {
 		t.Errorf("a greeting without TLS gets %+v, %q; want a refusal", r.Handshake, r.Failure)
 	}
 }

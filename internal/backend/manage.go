@@ -119,7 +119,7 @@ func manageRoutes(s *member.Server) *http.ServeMux {
 		mux.HandleFunc(pattern, handleManage(do))
 	}
 	route("GET /members", func(ctx context.Context, _ *http.Request) (any, error) {
-		s.Poller.Greet(ctx)
+		s.Poller.Poll(ctx)
 		return describe(s), nil
 	})
 	route("DELETE /members/{member}", func(ctx context.Context, r *http.Request) (any, error) {
@@ -127,7 +127,7 @@ func manageRoutes(s *member.Server) *http.ServeMux {
 		if err != nil {
 			return nil, err
 		}
-		s.Poller.Greet(ctx)
+		s.Poller.Poll(ctx)
 		return infoOf(s, m), s.Changes.Remove(ctx, m, s.Members())
 	})
 	return mux
@@ -142,8 +142,8 @@ func describe(s *member.Server) Cluster {
 	}
 	for _, m := range s.Members() {
 		info := infoOf(s, m.Member)
-		if info.Answers, info.Problem = m.Greeting != nil, m.Problem; info.Answers {
-			info.Version = m.Greeting.Etcd
+		if info.Answers, info.Problem = m.Handshake != nil, m.Problem; info.Answers {
+			info.Version = m.Handshake.Etcd
 		}
 		c.Members = append(c.Members, info)
 	}

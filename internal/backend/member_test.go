@@ -58,13 +58,13 @@ func TestClusterTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := p.Greet(t.Context(), url); r.Handshake != nil {
+		if r := p.Probe(t.Context(), url); r.Handshake != nil {
 			t.Errorf("%s is greeted with %+v, want a refusal", name, r.Handshake)
 		}
 		// What a member sends others, and asks of them.
 		for _, path := range []string{"/raft", "/raft/stream/message/1", "/raft/snapshot", "/members",
 			"/members/promote/1", "/lease/internal", "/downgrade/enabled",
-			member.AdmissionPath, member.WitnessPath} {
+			member.AdmissionPath, member.CrashVotePath} {
 			if answer, err := p.Post(url+path, "application/protobuf", strings.NewReader("x")); err == nil {
 				answer.Body.Close()
 				t.Errorf("%s reaches %s: %s", name, path, answer.Status)
@@ -75,7 +75,7 @@ func TestClusterTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := known.Greet(t.Context(), url); r.Handshake == nil {
+	if r := known.Probe(t.Context(), url); r.Handshake == nil {
 		t.Errorf("the port %s to a member, want a greeting", r.Failure)
 	}
 }

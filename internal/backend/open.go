@@ -29,7 +29,7 @@ func (o Options) Verify() error {
 		return o.External.clientConfig().ReadFiles()
 	}
 	c := o.Embedded.memberConfig()
-	if err := c.Dir.Suits(); err != nil || c.Member.Alone() {
+	if err := c.Dir.CheckUsable(); err != nil || c.Member.Alone() {
 		return err
 	}
 	return c.Member.Check(c.Log)

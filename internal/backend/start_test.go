@@ -143,7 +143,7 @@ func TestDirectoryThatLostItsEtcdIsRefused(t *testing.T) {
 		}
 		member := peers.Options{List: []string{"a", "b"}}
 		for _, c := range []EmbeddedConfig{{Dir: s.dir, Replace: true}, {Dir: s.dir, Member: member}} {
-			if err := c.memberConfig().Dir.Suits(); err != nil {
+			if err := c.memberConfig().Dir.CheckUsable(); err != nil {
 				t.Errorf("with %s and %+v: got %v; want no error", trace, c, err)
 			}
 		}

@@ -245,7 +245,7 @@ func TestMarkIsRevised(t *testing.T) {
 		if err := datadir.MarkDamaged(dir.Path, finding); err != nil {
 			t.Fatal(err)
 		}
-		if _, damage, err := dir.Examine(); err != nil || (damage != "") != want {
+		if _, damage, err := dir.PrepareMember(); err != nil || (damage != "") != want {
 			t.Errorf("Examine of %s = %q, %v; want damage: %t", what, damage, err, want)
 		}
 	}

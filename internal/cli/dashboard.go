@@ -63,7 +63,7 @@ proxy with a login, add --admin-show-protected.`,
 					return err
 				}
 				return serveDashboard(cmd.Context(), address, hosts, web.Options{
-					Lookout: l, Past: o, ShowProtected: protected, Log: log,
+					Monitor: l, Past: o, ShowProtected: protected, Log: log,
 				})
 			}
 			if err := key.Or(input.LookupEnv); err != nil {
@@ -88,7 +88,7 @@ proxy with a login, add --admin-show-protected.`,
 				return err
 			}
 			return serveDashboard(cmd.Context(), address, hosts, web.Options{
-				Lookout: monitor.New(monitor.Options{
+				Monitor: monitor.New(monitor.Options{
 					Quorum: source, Parents: parents, Silence: silenced, Instance: web.Instance(address), Log: log,
 				}),
 				ShowProtected: protected,

@@ -14,6 +14,7 @@ func TestHealthReportsWhyAServerIsNotReady(t *testing.T) {
 			_, _ = w.Write([]byte("the database is full\n"))
 			return
 		}
+		w.Header().Set("Cache-Control", "no-store")
 		_, _ = w.Write([]byte("ok\n"))
 	}))
 	defer server.Close()
@@ -59,7 +60,7 @@ func TestHealthRecognisesAnotherProgram(t *testing.T) {
 		{http.StatusNotFound, "404 page not found", "", true},
 		{http.StatusOK, "mytable", "", true},
 		{http.StatusOK, "serving, but the disk is slow", "no-store", false},
-		{http.StatusOK, "starting: loading the data", "", false},
+		{http.StatusOK, "starting: loading the data", "no-store", false},
 		{http.StatusForbidden, "refused: this server is not called zk1", "", false},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

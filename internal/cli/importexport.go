@@ -174,7 +174,7 @@ func (w *exportFlags) run(
 		Dir: dir, Znodes: t.Len(), Sessions: len(t.Sessions), Ending: t.ForeignPasswords, Zxid: snapshot.Hex(t.Zxid),
 	}
 	if !w.types {
-		done.Persistent = t.Persist()
+		done.Persistent = t.MakePersistent()
 	}
 	_, missing := os.Stat(dir)
 	err = write(dir, w.logs, t.Tree)

@@ -85,7 +85,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
 		lasted := textfmt.Duration(term.Until.Sub(term.Since))
-		end, why := causeCells(serverstate.EndOf(term))
+		end, why := causeCells(serverstate.DepartureOfTerm(term))
 		switch {
 		case term.Until.IsZero():
 			lasted, end = p.lasted(term.Since), cell{"active", green}

@@ -256,7 +256,6 @@ func TestBadValues(t *testing.T) {
 		{name: "departures", args: []string{"--keep-departures=-1s"}, want: "--keep-departures -1s is too small: at least 0s"},
 		{name: "env", env: map[string]string{"HQUORUM_TICK_TIME": "soon"}, want: `HQUORUM_TICK_TIME: "soon" is neither`},
 		{name: "yaml value", yaml: "tick-time: soon", want: `h.yaml:1: tick-time: "soon" is neither`},
-		{name: "removed", yaml: "alone: true", want: "no longer needed, so remove it"},
 		{name: "yaml name", yaml: "lisen: :1", want: `unknown option "lisen"`},
 		{name: "second yaml document", yaml: "---\nprefix: /a/\n---\nguard: true\n", want: ":4: a second document begins"},
 		{name: "yaml twice", yaml: "prefix: /a/\nprefix: /b/", want: "prefix is set twice"},

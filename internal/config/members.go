@@ -75,7 +75,7 @@ func (o *Options) ReviewMembers(m peers.Machine) []peers.Finding {
 	if len(o.Member.List) == 0 {
 		return nil
 	}
-	seat := peers.Seat{Listen: bootstrap.Address(o.Member.Listen), Ports: map[string]string{}}
+	seat := peers.ReviewInput{Listen: bootstrap.Address(o.Member.Listen), Ports: map[string]string{}}
 	for option, addresses := range map[string][]string{
 		"--listen": o.Listen, "--listen-tls": o.TLS.Listen, "--admin-listen": {o.AdminAddress()},
 	} {

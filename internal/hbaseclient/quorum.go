@@ -49,17 +49,17 @@ func (q *Quorum) Err() error {
 	return nil
 }
 
-// Unseen returns an ErrQuorum until the model has loaded the tree once, and nil from then on.
-func (q *Quorum) Unseen() error {
+// ErrIfNotLoaded returns an ErrQuorum until the model has loaded the tree once, and nil from then on.
+func (q *Quorum) ErrIfNotLoaded() error {
 	if _, seen := q.Observed(); seen {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", ErrQuorum, cmp.Or(q.Away(), errNotLoaded))
 }
 
-// Tried waits until the first attempt to load the tree has succeeded or failed. If ctx ends first, the error matches
+// AwaitFirstAttempt waits until the first attempt to load the tree has succeeded or failed. If ctx ends first, the error matches
 // both ErrQuorum and ctx's error.
-func (q *Quorum) Tried(ctx context.Context) error {
+func (q *Quorum) AwaitFirstAttempt(ctx context.Context) error {
 	if q.firstAttemptDone == nil {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (q *Quorum) Tried(ctx context.Context) error {
 	case <-q.firstAttemptDone:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", cmp.Or(q.Unseen(), ErrQuorum), ctx.Err())
+		return fmt.Errorf("%w: %w", cmp.Or(q.ErrIfNotLoaded(), ErrQuorum), ctx.Err())
 	}
 }
 

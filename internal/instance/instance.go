@@ -66,8 +66,8 @@ func (s *Instance) open(ctx context.Context, o Options) (err error) {
 			return err
 		}
 	}
-	if c.Trouble == nil {
-		c.Trouble = s.Backend.Trouble
+	if c.StorageProblem == nil {
+		c.StorageProblem = s.Backend.Trouble
 	}
 	if c.Warnings == nil {
 		c.Warnings = s.Backend.Warnings

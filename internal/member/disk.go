@@ -34,7 +34,7 @@ type DiskState struct {
 
 // SlowerThan reports whether d, which has a problem, is clearly slower than a disk whose fsyncMeter.Slowest is other.
 func (d DiskState) SlowerThan(other time.Duration) bool {
-	return other > 0 && timeouts.Clearly*other <= max(d.Flush, timeouts.Slow)
+	return other > 0 && timeouts.ClearFactor*other <= max(d.Flush, timeouts.Slow)
 }
 
 // newFsyncMeter returns a fsyncMeter for the disk of dir.
@@ -195,14 +195,14 @@ func (m *member) confirmsLeader(ctx context.Context) bool {
 	var probing sync.WaitGroup
 	defer probing.Wait()
 	defer cancel()
-	self := m.Greeting()
+	self := m.Handshake()
 	urls := m.othersOf(self)
 	replies := make(chan bootstrap.Reply, len(urls))
 	for _, url := range urls {
-		probing.Go(func() { replies <- m.peers.Greet(ctx, url) })
+		probing.Go(func() { replies <- m.peers.Probe(ctx, url) })
 	}
 	var others []bootstrap.Reply
-	for !self.Unopposed(others) {
+	for !self.LeaderConfirmed(others) {
 		if len(others) == len(urls) {
 			return false
 		}

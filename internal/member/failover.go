@@ -31,8 +31,8 @@ import (
 // off never starts one by itself.
 
 const (
-	// WitnessPath is the endpoint at which a follower asks another one whether the leader's port refuses it, too.
-	WitnessPath = "/hquorum/witness"
+	// CrashVotePath is the endpoint at which a follower asks another one whether the leader's port refuses it, too.
+	CrashVotePath = "/hquorum/witness"
 	// confirmTimeout bounds that request. Without a response, raft's own election timeout applies.
 	confirmTimeout = 300 * time.Millisecond
 	// electionDelay separates the elections that two survivors start. The first one may lose if its log is shorter.
@@ -209,7 +209,7 @@ func (s *failover) askVote(ctx context.Context, voter bootstrap.Member, leader s
 		t = ownVote(s.server)
 		t.Refused = true
 	default:
-		url := voter.URLs[0] + WitnessPath + "?leader=" + leader
+		url := voter.URLs[0] + CrashVotePath + "?leader=" + leader
 		if _, err := s.peers.Call(ctx, http.MethodGet, url, nil, &t); err != nil || t.ID.String() != voter.ID {
 			return crashVote{}
 		}

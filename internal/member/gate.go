@@ -37,8 +37,8 @@ type cachedProbe struct {
 // ServeHTTP implements http.Handler.
 func (g *raftGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if url, quorum := embedded.Caller(r); url != "" && quorum == g.etcd.Quorum() && embedded.CarriesRaft(r) {
-		self := g.member.Greeting()
-		if caller := g.probe(r.Context(), url); caller != nil && !bootstrap.MayTalk(self, caller) {
+		self := g.member.Handshake()
+		if caller := g.probe(r.Context(), url); caller != nil && !bootstrap.MayExchangeRaft(self, caller) {
 			http.Error(w, "the data of these members does not belong together yet", http.StatusServiceUnavailable)
 			return
 		}
@@ -65,7 +65,7 @@ func (g *raftGate) probe(ctx context.Context, url string) *bootstrap.Handshake {
 	if time.Now().Before(cached.expires) {
 		return cached.handshake
 	}
-	reply := g.member.peers.Greet(context.WithoutCancel(ctx), url)
+	reply := g.member.peers.Probe(context.WithoutCancel(ctx), url)
 	if cached = (cachedProbe{reply.Handshake, time.Now().Add(handshakeTTL)}); reply.Handshake == nil && !reply.Absent {
 		cached.expires = time.Now().Add(noResponseTTL)
 	}

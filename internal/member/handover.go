@@ -43,7 +43,7 @@ func (s *Server) resignWhenUnfit(ctx context.Context) {
 		case <-time.After(selfCheckInterval):
 			switch disk := m.disk.State(); {
 			case !s.Etcd.Leads():
-			case m.Greeting().Condition().Has(membership.DatabaseLocked) && s.handOver(ctx, s.checkCanLead):
+			case m.Handshake().Condition().Has(membership.DatabaseLocked) && s.handOver(ctx, s.checkCanLead):
 				m.Log.Warn().Msg("this member has handed over leadership, because its database is locked")
 			case disk.Problem != nil && s.handOver(ctx, s.fasterThan(disk)):
 				m.Log.Warn().Err(disk.Problem).Msg("this member has handed over leadership because of its disk")
@@ -56,7 +56,7 @@ func (s *Server) resignWhenUnfit(ctx context.Context) {
 // fasterThan returns a check that passes for a member that could lead now, and whose disk is clearly faster than own.
 func (s *Server) fasterThan(own DiskState) embedded.Check {
 	return func(ctx context.Context, other bootstrap.Member) error {
-		g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
+		g, err := s.member.peers.ProbeMember(ctx, s.Etcd.Quorum(), other)
 		if err != nil {
 			return err
 		}
@@ -95,7 +95,7 @@ func (s *Server) handOverAtStop() {
 
 // checkPresent returns an error if another member does not respond, or hangs.
 func (s *Server) checkPresent(ctx context.Context, other bootstrap.Member) error {
-	g, err := s.member.peers.Reach(ctx, s.Etcd.Quorum(), other)
+	g, err := s.member.peers.ProbeMember(ctx, s.Etcd.Quorum(), other)
 	if err == nil && g.Hangs() {
 		return errors.New("it hangs")
 	}
@@ -108,8 +108,8 @@ func (s *Server) checkPresent(ctx context.Context, other bootstrap.Member) error
 func (s *Server) checkCanLead(ctx context.Context, other bootstrap.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, transport.CallTimeout)
 	defer cancel()
-	for self := s.member.Greeting(); ; {
-		switch g, err := s.member.peers.Reach(ctx, self.Quorum, other); {
+	for self := s.member.Handshake(); ; {
+		switch g, err := s.member.peers.ProbeMember(ctx, self.Quorum, other); {
 		case err != nil:
 			return err
 		case !g.Serves || g.Condition().Has(membership.Waits):

@@ -37,8 +37,8 @@ func (m *member) announceStart(runs bool) {
 	m.baseHandshake.Store(&g)
 }
 
-// Greeting implements PolledQuorum.
-func (m *member) Greeting() *bootstrap.Handshake {
+// Handshake implements PolledQuorum.
+func (m *member) Handshake() *bootstrap.Handshake {
 	g := *m.baseHandshake.Load()
 	e := m.etcd.Load()
 	if e == nil {
@@ -75,11 +75,11 @@ func (m *member) Leader() string { return m.etcd.Load().Leader() }
 // CalledBy implements PolledQuorum.
 func (m *member) CalledBy(url string) bool { return m.port.CalledBy(url) }
 
-// GreetOthers implements PolledQuorum. It also probes the servers of other quorums that have called lately.
-func (m *member) GreetOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
-	others := m.peers.GreetAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
+// ProbeOthers implements PolledQuorum. It also probes the servers of other quorums that have called lately.
+func (m *member) ProbeOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
+	others := m.peers.ProbeAll(ctx, m.othersOf(self, m.port.CallersSince(time.Now().Add(-callerTimeout))...))
 	if ctx.Err() == nil {
-		m.onPoll(m.Greeting(), others) // after a pause, self may lack the very writes that the others have lost
+		m.onPoll(m.Handshake(), others) // after a pause, self may lack the very writes that the others have lost
 	}
 	return others
 }
@@ -93,7 +93,7 @@ func (m *member) probeAtStart(ctx context.Context, self *bootstrap.Handshake) []
 		ctx, cancel = dialer.WithTimeout(ctx, 3*probeInterval)
 		defer cancel()
 	}
-	return m.peers.GreetAll(ctx, m.othersOf(self))
+	return m.peers.ProbeAll(ctx, m.othersOf(self))
 }
 
 // callers returns the peer URLs of the servers outside the member list whose etcd has called this empty server, and so
@@ -113,7 +113,7 @@ func (m *member) callers(self *bootstrap.Handshake) []string {
 func (m *member) othersOf(self *bootstrap.Handshake, more ...string) []string {
 	var urls []string
 	for _, known := range self.Members {
-		if known.ID != self.ID || len(self.Members) > 1 && !self.Seated() {
+		if known.ID != self.ID || len(self.Members) > 1 && !self.AtRecordedAddress() {
 			urls = append(urls, known.URLs[0])
 		}
 	}

@@ -69,7 +69,7 @@ func (c *integrityChecker) Verify(ctx context.Context, s *embedded.Server) error
 // Compare waits until enough members respond to determine the cause. Call it at startup: from then on, the others can
 // ask this member for its finding.
 func (c *integrityChecker) Compare(ctx context.Context, s *embedded.Server) error {
-	s.AnswerChecks(c.findingHandler(s))
+	s.HandleChecks(c.findingHandler(s))
 	for logged := false; len(s.OtherVoters()) > 0; logged = true {
 		err := c.checkSums(ctx, s)
 		if fatal := cmp.Or(c.Fatal(), s.Crash()); fatal != nil {
@@ -268,7 +268,7 @@ func differingMembers(
 // member with another version of etcd, which may hash differently.
 func askHash(ctx context.Context, s *embedded.Server, p *transport.Client, m bootstrap.Member,
 	rev int64) *embedded.Hash {
-	if handshake, err := p.Reach(ctx, s.Quorum(), m); err != nil || handshake.Etcd != version.Version {
+	if handshake, err := p.ProbeMember(ctx, s.Quorum(), m); err != nil || handshake.Etcd != version.Version {
 		return nil
 	}
 	for _, url := range m.URLs {

@@ -71,9 +71,9 @@ func (m *member) replace(ctx context.Context) (state, error) {
 		return nil, m.removedError()
 	}
 	err := m.await(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) string {
-		reason := bootstrap.Replaceable(self, others, why)
+		reason := bootstrap.WhyNotReplaceable(self, others, why)
 		if m.damaged {
-			reason = cmp.Or(m.Dir.WornOut(), reason)
+			reason = cmp.Or(m.Dir.TooManyReplacements(), reason)
 		}
 		if reason != "" {
 			return why.Reason + "; " + reason
@@ -102,8 +102,8 @@ func (m *member) decide(ctx context.Context) (state, error) {
 // decideWithData is one round of decide for a member with data. etcd does not start until the data is known to belong
 // to the quorum.
 func (m *member) decideWithData(ctx context.Context) (state, error) {
-	self := m.Greeting()
-	s := bootstrap.Standing{Wait: bootstrap.Strayed(self, peers.ThisMachine().Among)}
+	self := m.Handshake()
+	s := bootstrap.DataState{Wait: bootstrap.ListMismatch(self, peers.ThisMachine().Among)}
 	var others []bootstrap.Reply
 	if s.Wait == "" {
 		others = m.probeAtStart(ctx, self)
@@ -111,8 +111,8 @@ func (m *member) decideWithData(ctx context.Context) (state, error) {
 		s.Wait = cmp.Or(bootstrap.Conflict(self, others), s.Wait)
 	}
 	// The leader that has refused this data would refuse it again.
-	if s == (bootstrap.Standing{}) && m.retired != nil && !bootstrap.Needed(self, others) {
-		if s.Wait = bootstrap.Replaceable(self, others, *m.retired); s.Wait != "" {
+	if s == (bootstrap.DataState{}) && m.retired != nil && !bootstrap.DataNeeded(self, others) {
+		if s.Wait = bootstrap.WhyNotReplaceable(self, others, *m.retired); s.Wait != "" {
 			s.Wait = m.retired.Reason + "; " + s.Wait
 		} else {
 			s.Retire = &bootstrap.Retirement{Reason: m.retired.Reason}
@@ -152,7 +152,7 @@ func (m *member) start(context.Context) (state, error) {
 		return m.check, nil
 	}
 	if m.cluster.Join && e.ID() != m.baseHandshake.Load().ID { // a lagging member sent an old ID
-		return m.check, cmp.Or(e.Close(), files.Forget(m.Dir.Etcd()))
+		return m.check, cmp.Or(e.Close(), files.DeleteUninitialized(m.Dir.Etcd()))
 	}
 	m.attach(e)
 	return m.awaitLeader, nil
@@ -161,14 +161,14 @@ func (m *member) start(context.Context) (state, error) {
 // awaitLeader waits until etcd serves requests, and meanwhile reports why it does not.
 func (m *member) awaitLeader(ctx context.Context) (state, error) {
 	e, began := m.etcd.Load(), time.Now()
-	var s bootstrap.Standing
+	var s bootstrap.DataState
 	gaveUp, err := m.whileUnready(ctx, func(self *bootstrap.Handshake, others []bootstrap.Reply) (giveUp bool) {
 		if m.data != nil {
-			if s = m.evaluateData(self, others); s != (bootstrap.Standing{}) {
+			if s = m.evaluateData(self, others); s != (bootstrap.DataState{}) {
 				return true
 			}
 		}
-		reason, noMajority := bootstrap.Leaderless(self, others)
+		reason, noMajority := bootstrap.WhyLeaderless(self, others)
 		m.waiting.report(reason)
 		if noMajority && m.NoMajority != nil {
 			m.NoMajority(reason)
@@ -195,7 +195,7 @@ func (m *member) awaitLeader(ctx context.Context) (state, error) {
 // or another copy, or if its data no longer belongs to the quorum.
 func (m *member) onPoll(self *bootstrap.Handshake, others []bootstrap.Reply) {
 	var end error
-	s := bootstrap.Judge(self, others)
+	s := bootstrap.Evaluate(self, others)
 	if reason := cmp.Or(bootstrap.Yield(self, others), s.Wait); reason != "" {
 		end = fmt.Errorf("%w: %s", fault.ErrCluster, reason)
 	} else if s.Retire != nil {
@@ -206,7 +206,7 @@ func (m *member) onPoll(self *bootstrap.Handshake, others []bootstrap.Reply) {
 		m.etcd.Load().Stop()
 		return
 	}
-	m.port.Tighten()
+	m.port.EnforceTLS()
 	m.reportForeign(bootstrap.Foreign(self, others))
 }
 
@@ -233,7 +233,7 @@ func (s *Server) AwaitVote(ctx context.Context) error {
 
 func (s *Server) awaitVote(ctx context.Context) error {
 	for m := s.member; ; {
-		switch self := m.Greeting(); {
+		switch self := m.Handshake(); {
 		case !self.Votes():
 			m.waiting.report("this member is receiving the quorum's data, and will then get its vote")
 		case s.Etcd.Revision() == 1 && !self.HasMajorityOf(self.List):
@@ -275,12 +275,12 @@ func (m *member) awaitStep(ctx context.Context) (bootstrap.Step, error) {
 		step := m.nextStep(ctx)
 		if !step.Equal(last) {
 			last, since = step, time.Now()
-		} else if time.Since(since) >= step.Patience {
+		} else if time.Since(since) >= step.StableFor {
 			switch step.Action {
-			case bootstrap.Found, bootstrap.Join:
+			case bootstrap.Bootstrap, bootstrap.Join:
 				return step, nil
 			case bootstrap.Ask:
-				step.Reason = askToJoin(ctx, m.peers, m.Greeting(), step.From)
+				step.Reason = askToJoin(ctx, m.peers, m.Handshake(), step.From)
 			case bootstrap.Wait:
 			}
 		}
@@ -294,11 +294,11 @@ func (m *member) awaitStep(ctx context.Context) (bootstrap.Step, error) {
 }
 
 func (m *member) nextStep(ctx context.Context) bootstrap.Step {
-	self := m.Greeting()
+	self := m.Handshake()
 	callers := m.callers(self)
 	self.Called = len(callers) > 0
 	m.baseHandshake.Store(self)
-	others := m.peers.GreetAll(ctx, m.othersOf(self, callers...))
+	others := m.peers.ProbeAll(ctx, m.othersOf(self, callers...))
 	return bootstrap.ForEmpty(self, others)
 }
 
@@ -345,12 +345,12 @@ const startOrderTimeout = 10 * time.Second
 
 // evaluateData decides from a round of probes whether the member's etcd may run. It is used while the member does not
 // serve.
-func (m *member) evaluateData(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.Standing {
-	s := bootstrap.Judge(self, others)
-	if s != (bootstrap.Standing{}) {
+func (m *member) evaluateData(self *bootstrap.Handshake, others []bootstrap.Reply) bootstrap.DataState {
+	s := bootstrap.Evaluate(self, others)
+	if s != (bootstrap.DataState{}) {
 		return s
 	}
-	if s.Wait = bootstrap.Turn(self, others); s.Wait != "" && m.deferringSince.IsZero() {
+	if s.Wait = bootstrap.StartOrder(self, others); s.Wait != "" && m.deferringSince.IsZero() {
 		m.deferringSince = time.Now()
 	}
 	if time.Since(m.deferringSince) > startOrderTimeout {
@@ -379,8 +379,8 @@ func (m *member) retireIfRefused(e *embedded.Server) error {
 	case e.Crash() == nil && m.changes.Removed():
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		self := m.Greeting()
-		s := bootstrap.Judge(self, m.peers.GreetAll(ctx, m.othersOf(self))) // raft does not report lost writes
+		self := m.Handshake()
+		s := bootstrap.Evaluate(self, m.peers.ProbeAll(ctx, m.othersOf(self))) // raft does not report lost writes
 		return m.retire(*cmp.Or(s.Retire, &bootstrap.Removal))
 	}
 	return nil
@@ -427,7 +427,7 @@ func (w *waitReporter) pause(ctx context.Context) error {
 // await probes the others repeatedly until evaluate returns no reason to wait.
 func (m *member) await(ctx context.Context, evaluate func(*bootstrap.Handshake, []bootstrap.Reply) string) error {
 	for {
-		self := m.Greeting()
+		self := m.Handshake()
 		others := m.probeAtStart(ctx, self)
 		reason := evaluate(self, others)
 		if reason == "" {
@@ -448,8 +448,8 @@ func (m *member) whileUnready(ctx context.Context, evaluate func(*bootstrap.Hand
 	probing.Go(func() {
 		defer cancel()
 		for !gaveUp && timeouts.Sleep(ctx, leaderlessProbeInterval) == nil {
-			self := m.Greeting()
-			others := m.peers.GreetAll(ctx, m.othersOf(self))
+			self := m.Handshake()
+			others := m.peers.ProbeAll(ctx, m.othersOf(self))
 			gaveUp = ctx.Err() == nil && evaluate(self, others)
 		}
 	})

@@ -83,7 +83,7 @@ type member struct {
 // checkData checks the data directory, and discards data that is not worth keeping: see datadir.Summary.
 func (m *member) checkData() (err error) {
 	var damage string
-	if m.data, damage, err = m.Dir.Examine(); err != nil {
+	if m.data, damage, err = m.Dir.PrepareMember(); err != nil {
 		return err
 	}
 	if m.retired, err = m.Dir.Retired(); err != nil {
@@ -112,7 +112,7 @@ func (m *member) checkData() (err error) {
 func (m *member) setAside() error {
 	advice := "Check the disk. "
 	if !m.damaged {
-		if err := m.Dir.Gather(); err != nil {
+		if err := m.Dir.MoveDerivedIn(); err != nil {
 			return err
 		}
 		advice = ""
@@ -120,7 +120,7 @@ func (m *member) setAside() error {
 	aside, err := datadir.SetAside(m.Dir.Path)
 	if err == nil {
 		m.Log.Warn().Msgf("%s. This member replaces itself with a copy from the others, and keeps its old data "+
-			"in %s. %sKeep that directory for now: %s", m.retired.Reason, aside, advice, m.Dir.PutBack(aside))
+			"in %s. %sKeep that directory for now: %s", m.retired.Reason, aside, advice, m.Dir.PutBackAdvice(aside))
 	}
 	return err
 }
@@ -130,7 +130,7 @@ func (m *member) openPort() (err error) {
 	if m.port != nil {
 		return nil
 	}
-	self := m.Greeting()
+	self := m.Handshake()
 	hosts := peers.HostsOf(m.own.Advertise.StringSlice())
 	for _, peer := range self.Members {
 		if peer.ID == self.ID { // the others use the old URLs until they learn the new ones
@@ -145,7 +145,7 @@ func (m *member) openPort() (err error) {
 	}
 	m.peers.From = self.URL
 	m.port, err = transport.NewServer(transport.ServerConfig{
-		Member: m.Member, Place: m.own, TLS: m.tls, Greeting: m.Greeting,
+		Member: m.Member, Place: m.own, TLS: m.tls, Handshake: m.Handshake,
 	})
 	if m.checker.Peers = m.peers; err == nil {
 		m.Member.Warn(m.own, m.Log)
@@ -165,14 +165,14 @@ func (m *member) closePort() error {
 
 // attach routes the peer port's requests to e.
 func (m *member) attach(e *embedded.Server) {
-	m.changes = &Reconfig{Server: e, Peers: m.peers, Own: m.own, Greeting: m.Greeting, Log: m.Log}
+	m.changes = &Reconfig{Server: e, Peers: m.peers, Own: m.own, Handshake: m.Handshake, Log: m.Log}
 	routes := http.NewServeMux()
 	raft := &raftGate{
 		Handler: m.checker.MarkCopies(e.PeerHandler()), member: m, etcd: e, probes: map[string]cachedProbe{},
 	}
 	routes.Handle("/", raft)
 	routes.HandleFunc(AdmissionPath, m.serveAdmission)
-	routes.HandleFunc(WitnessPath, func(w http.ResponseWriter, r *http.Request) {
+	routes.HandleFunc(CrashVotePath, func(w http.ResponseWriter, r *http.Request) {
 		serveCrashVote(w, r, e)
 	})
 	m.generations.Store(trackGenerations(e, m.data))
@@ -186,7 +186,7 @@ func (m *member) attach(e *embedded.Server) {
 // serveAdmission lets only a voter that has caught up admit a server. A member that is replaying the log sees the
 // others at their former addresses, and could remove the wrong one, even the last voter.
 func (m *member) serveAdmission(w http.ResponseWriter, r *http.Request) {
-	if !m.hasServed.Load() || !m.Greeting().Votes() {
+	if !m.hasServed.Load() || !m.Handshake().Votes() {
 		http.Error(w, "it is still catching up with its quorum", http.StatusConflict)
 		return
 	}

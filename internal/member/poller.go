@@ -30,8 +30,8 @@ type PeerState struct {
 	// Problem is why the member does not count as present. Since is when it was first found missing.
 	Problem string
 	Since   time.Time
-	// Greeting is nil unless the member is present, and has a peer port.
-	Greeting *bootstrap.Handshake
+	// Handshake is nil unless the member is present, and has a peer port.
+	Handshake *bootstrap.Handshake
 	// Open means that the quorum is switching to a member list, and still reaches this member without TLS.
 	Open bool
 }
@@ -47,7 +47,7 @@ func (m PeerState) Label() string {
 // Unlisted reports whether every other present member has a member list, and m is in none of those lists.
 func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 	for _, other := range all {
-		g := other.Greeting
+		g := other.Handshake
 		if g == nil || other.ID == m.ID {
 			continue
 		}
@@ -59,9 +59,9 @@ func (m PeerState) Unlisted(all []PeerState) (unlisted bool) {
 	return unlisted
 }
 
-// Judge returns the member's condition, given its last report or nil.
-func (m PeerState) Judge(r *memberstatus.Report) membership.Condition {
-	g := cmp.Or(m.Greeting, &bootstrap.Handshake{})
+// Evaluate returns the member's condition, given its last report or nil.
+func (m PeerState) Evaluate(r *memberstatus.Report) membership.Condition {
+	g := cmp.Or(m.Handshake, &bootstrap.Handshake{})
 	return memberstatus.Evaluate(memberstatus.Evidence{
 		Missing: m.Problem != "", Flush: g.Flush, Locked: g.Locked, Report: r,
 	})
@@ -71,14 +71,14 @@ const problemRefused = "refuses connections"
 
 // PolledQuorum is a quorum with an embedded etcd, as one of its members sees it.
 type PolledQuorum interface {
-	// Greeting returns this member's own handshake.
-	Greeting() *bootstrap.Handshake
+	// Handshake returns this member's own handshake.
+	Handshake() *bootstrap.Handshake
 	// Leader returns the leader's ID, or "".
 	Leader() string
 	// CalledBy reports whether the server at a peer URL has reached this process.
 	CalledBy(url string) bool
-	// GreetOthers probes all other servers once.
-	GreetOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply
+	// ProbeOthers probes all other servers once.
+	ProbeOthers(ctx context.Context, self *bootstrap.Handshake) []bootstrap.Reply
 	// DiskDelays returns how long this member's disk has been slow lately.
 	DiskDelays() time.Duration
 	// Resign makes this member hand leadership over soon, if it leads.
@@ -100,7 +100,7 @@ type Poller struct {
 	flush atomic.Pointer[flushSample]
 
 	mu sync.Mutex // guards the fields below, and is never held during a probe or while logging
-	// states has the last known state of each address. Only Problem, Since and Greeting are set, and Greeting is nil if
+	// states has the last known state of each address. Only Problem, Since and Handshake are set, and Handshake is nil if
 	// there is a Problem. Since never moves back, and stays the same from one Problem to the next.
 	states map[string]PeerState
 	// lastReplies has the replies of the round that finished last.
@@ -114,13 +114,13 @@ func EverySecond(ctx context.Context, round func(context.Context)) {
 	}
 }
 
-// Greet runs one round of probes. Call it directly if the last regular round is too old to use.
-func (p *Poller) Greet(ctx context.Context) {
+// Poll runs one round of probes. Call it directly if the last regular round is too old to use.
+func (p *Poller) Poll(ctx context.Context) {
 	if p.Quorum == nil {
 		return
 	}
-	self, began := p.Quorum.Greeting(), time.Now()
-	others := p.Quorum.GreetOthers(ctx, self)
+	self, began := p.Quorum.Handshake(), time.Now()
+	others := p.Quorum.ProbeOthers(ctx, self)
 	if ctx.Err() != nil {
 		return
 	}
@@ -140,7 +140,7 @@ func (p *Poller) Greet(ctx context.Context) {
 		case now.Problem == "" && r.ID != self.Members[i].ID:
 			now.Problem = "answers with the data of another member (ID " + r.ID + ")"
 		case now.Problem == "":
-			now.Greeting = r.Handshake
+			now.Handshake = r.Handshake
 		}
 		p.note(r.Address, self.Members[i].Name, now)
 	}
@@ -155,7 +155,7 @@ func (p *Poller) Retired() (all []PeerState) {
 	defer p.mu.Unlock()
 	for _, r := range p.lastReplies {
 		if r.Handshake != nil && r.Former {
-			all = append(all, PeerState{Member: bootstrap.Member{Name: r.Name}, Greeting: r.Handshake})
+			all = append(all, PeerState{Member: bootstrap.Member{Name: r.Name}, Handshake: r.Handshake})
 		}
 	}
 	return all
@@ -198,13 +198,13 @@ func (p *Poller) recordRefused(m bootstrap.Member) bool {
 
 // Members returns the members of the Quorum as of the last round, without waiting. They include this server.
 func (p *Poller) Members() (all []PeerState) {
-	self, leader := p.Quorum.Greeting(), p.Quorum.Leader()
+	self, leader := p.Quorum.Handshake(), p.Quorum.Leader()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, record := range self.Members {
 		m := p.states[bootstrap.Address(record.URLs[0])]
 		if record.ID == self.ID {
-			m = PeerState{Self: true, Greeting: self}
+			m = PeerState{Self: true, Handshake: self}
 		}
 		m.Member, m.Leader, m.Open = record, record.ID == leader, len(self.Members) > 1 && record.Plain()
 		if m.Problem == "" {
@@ -276,7 +276,7 @@ func (p *Poller) Unreached() func() error {
 			return nil
 		}
 		for _, m := range p.Members() {
-			runs := m.Problem == "" && (m.Greeting == nil || m.Greeting.Runs) // nil: it has not been probed yet
+			runs := m.Problem == "" && (m.Handshake == nil || m.Handshake.Runs) // nil: it has not been probed yet
 			if runs && !m.Self && !m.Learner && !slices.ContainsFunc(m.URLs, p.Quorum.CalledBy) {
 				return fmt.Errorf("%s has not reached this member yet (does DNS still have its former address?)",
 					m.Label())

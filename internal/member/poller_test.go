@@ -19,7 +19,7 @@ func (fakeQuorum) Leader() string            { return "a" }
 func (fakeQuorum) DiskDelays() time.Duration { return 0 }
 func (fakeQuorum) Resign()                   {}
 
-func (fakeQuorum) Greeting() *bootstrap.Handshake {
+func (fakeQuorum) Handshake() *bootstrap.Handshake {
 	g := &bootstrap.Handshake{ID: "a", Quorum: "q", List: []string{"a:1", "b:1"}}
 	for _, id := range []string{"a", "b", "c"} {
 		g.Members = append(g.Members, bootstrap.Member{ID: id, Name: id, URLs: []string{"https://" + id + ":1"}})
@@ -27,7 +27,7 @@ func (fakeQuorum) Greeting() *bootstrap.Handshake {
 	return g
 }
 
-func (fakeQuorum) GreetOthers(_ context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
+func (fakeQuorum) ProbeOthers(_ context.Context, self *bootstrap.Handshake) []bootstrap.Reply {
 	b := *self
 	b.ID, b.Runs = "b", true
 	return []bootstrap.Reply{{Address: "b:1", Handshake: &b}, {Address: "c:1", Handshake: &b}}
@@ -35,7 +35,7 @@ func (fakeQuorum) GreetOthers(_ context.Context, self *bootstrap.Handshake) []bo
 
 func TestCloneAtAnUnlistedAddressIsReported(t *testing.T) {
 	p := &Poller{Quorum: fakeQuorum{}}
-	p.Greet(t.Context())
+	p.Poll(t.Context())
 	all := p.Members()
 	for _, m := range all {
 		if want := m.Name == "c"; (m.Problem != "") != want || m.Unlisted(all) != want {
@@ -48,7 +48,7 @@ func TestUnreachedWaitsUntilRunningVotersHaveCalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := &fakeQuorum{}
 		p := &Poller{Quorum: q}
-		p.Greet(t.Context())
+		p.Poll(t.Context())
 		early, late := p.Unreached(), p.Unreached()
 		if early() == nil {
 			t.Error("the member is ready before b has called; want it to wait")

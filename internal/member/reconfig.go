@@ -39,11 +39,11 @@ const retryInterval = 250 * time.Millisecond
 // exported fields never change.
 type Reconfig struct {
 	Server *embedded.Server
-	// Peers, Own and Greeting are zero for a standalone server.
-	Greeting func() *bootstrap.Handshake
-	Peers    *transport.Client
-	Own      peers.Place
-	Log      zerolog.Logger
+	// Peers, Own and Handshake are zero for a standalone server.
+	Handshake func() *bootstrap.Handshake
+	Peers     *transport.Client
+	Own       peers.Place
+	Log       zerolog.Logger
 
 	admitting sync.Mutex // held during admit, so that this member admits one server at a time
 }
@@ -91,7 +91,7 @@ func checkMajorityRemains(leaving bootstrap.Member, all []PeerState) error {
 	for _, m := range all {
 		if !m.Learner && m.ID != leaving.ID {
 			voters++
-			if state := m.Judge(nil).State; state != membership.Down && state != membership.Hung {
+			if state := m.Evaluate(nil).State; state != membership.Down && state != membership.Hung {
 				answering++
 			}
 		}
@@ -137,7 +137,7 @@ func (c *Reconfig) Removed() bool {
 	defer cancel()
 	own := func(m bootstrap.Member) bool { return m.ID == c.Server.ID() }
 	for _, m := range slices.DeleteFunc(c.Server.Members(), own) {
-		if g, err := c.Peers.Reach(ctx, c.Server.Quorum(), m); err == nil && !g.Hangs() {
+		if g, err := c.Peers.ProbeMember(ctx, c.Server.Quorum(), m); err == nil && !g.Hangs() {
 			return !slices.ContainsFunc(g.Members, own)
 		}
 	}
@@ -191,8 +191,8 @@ func (c *Reconfig) admit(ctx context.Context, peerURL, hexID string) error {
 		return nil
 	}
 	// Read the members before probing the server, so that only a member that predates the server can be removed.
-	self, address := c.Greeting(), bootstrap.Address(peerURL)
-	empty := c.Peers.Greet(ctx, peerURL)
+	self, address := c.Handshake(), bootstrap.Address(peerURL)
+	empty := c.Peers.Probe(ctx, peerURL)
 	switch {
 	case empty.Handshake == nil:
 		return fmt.Errorf("seen from there, %s %s", address, empty.Failure)
@@ -239,7 +239,7 @@ func (c *Reconfig) probeUnlisted(ctx context.Context, self *bootstrap.Handshake,
 	}
 	ctx, cancel := context.WithTimeout(ctx, transport.CallTimeout/2)
 	defer cancel()
-	return c.Peers.GreetAll(ctx, slices.DeleteFunc(urls, func(url string) bool {
+	return c.Peers.ProbeAll(ctx, slices.DeleteFunc(urls, func(url string) bool {
 		return slices.Contains(list, bootstrap.Address(url))
 	}))
 }
@@ -304,7 +304,7 @@ func (c *Reconfig) othersHaveTLS(ctx context.Context) error {
 		if m.ID == c.Server.ID() || !m.Plain() {
 			continue
 		}
-		if c.Peers.Greet(ctx, "https://"+bootstrap.Address(m.URLs[0])).Handshake == nil {
+		if c.Peers.Probe(ctx, "https://"+bootstrap.Address(m.URLs[0])).Handshake == nil {
 			return fmt.Errorf("the peer port is not encrypted until %s runs with --members and the secret, too", m.Name)
 		}
 	}

@@ -124,7 +124,7 @@ func (s *Server) startTasks(c Config, disk *fsyncMeter) {
 	s.Conn = leaders.Bound(s.Conn, nil)
 	s.failover = newFailover(s.Etcd, s.member.peers, s.Poller.recordRefused, c.Log)
 	s.running.Go(func() { leaders.Follow(ctx, s.Etcd.TermBegun, s.Etcd.Stopped()) })
-	s.running.Go(func() { EverySecond(ctx, s.Poller.Greet) })
+	s.running.Go(func() { EverySecond(ctx, s.Poller.Poll) })
 	s.running.Go(func() { s.Changes.becomeVoter(ctx) })
 	s.running.Go(func() { s.failover.Run(ctx) })
 	s.running.Go(func() { s.resignWhenUnfit(ctx) })
@@ -136,7 +136,7 @@ func (s *Server) Members() []PeerState {
 		return s.Poller.Members()
 	}
 	self := &bootstrap.Handshake{Etcd: version.Version}
-	return []PeerState{{Member: s.Etcd.Members()[0], Self: true, Leader: s.Etcd.Leads(), Greeting: self}}
+	return []PeerState{{Member: s.Etcd.Members()[0], Self: true, Leader: s.Etcd.Leads(), Handshake: self}}
 }
 
 // Relay returns the listener for forwarded writes and its address. The listener is nil for a standalone server.

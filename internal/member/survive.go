@@ -35,7 +35,7 @@ func Survive(ctx context.Context, c Config) (err error) {
 	var why string
 	var prefixes []string
 	err = c.Dir.Inspect(func(f *files.Files) error {
-		why, prefixes = f.Voteless(), datadir.Prefixes(f)
+		why, prefixes = f.WhyNotVoter(), datadir.Prefixes(f)
 		return nil
 	})
 	if err != nil {
@@ -51,7 +51,7 @@ func Survive(ctx context.Context, c Config) (err error) {
 	if err := c.Dir.Inspect((*files.Files).CommitAll); err != nil {
 		return err
 	}
-	if err := errors.Join(c.Dir.Scatter(), c.Dir.Reinstate()); err != nil {
+	if err := errors.Join(c.Dir.MoveDerivedOut(), c.Dir.Reinstate()); err != nil {
 		return err
 	}
 	return startAsOnlyMember(ctx, c, prefixes)

@@ -25,7 +25,7 @@ func (d Delays) parts() [len(asideReasons)]time.Duration {
 	return [...]time.Duration{d.Process, d.Disk, d.Store}
 }
 
-// ErrAside matches every error that Race.Round returns. Stored events contain its text, so that must not change.
+// ErrAside matches every error that Race.Evaluate returns. Stored events contain its text, so that must not change.
 var ErrAside = errors.New("the server has stepped aside")
 
 // asideReasons has the error for each of Delays.parts, in the same order.
@@ -38,9 +38,9 @@ var asideReasons = [...]error{
 // SaysAside reports whether a text includes ErrAside. It is for stored events, which have only the text.
 func SaysAside(text string) bool { return strings.Contains(text, ErrAside.Error()) }
 
-// Race makes a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped
+// AsideTracker makes a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped
 // aside. It is not safe for concurrent use.
-type Race struct {
+type AsideTracker struct {
 	// verdict is nil while the server serves normally, and otherwise one of asideReasons.
 	verdict error
 	// unconfirmed means that the last round did not confirm the verdict. It is true only while verdict is set, and
@@ -48,9 +48,9 @@ type Race struct {
 	unconfirmed bool
 }
 
-// Round returns why the server should ask its clients to leave, or nil. others are the delays of the other servers
+// Evaluate returns why the server should ask its clients to leave, or nil. others are the delays of the other servers
 // that serve now, and size is the number of all servers.
-func (r *Race) Round(own Delays, others []Delays, size int) error {
+func (r *AsideTracker) Evaluate(own Delays, others []Delays, size int) error {
 	verdict := r.compare(own, others, size)
 	r.unconfirmed = verdict == nil && r.verdict != nil && !r.unconfirmed // a pause can spoil one round
 	if !r.unconfirmed {
@@ -59,11 +59,11 @@ func (r *Race) Round(own Delays, others []Delays, size int) error {
 	return r.verdict
 }
 
-func (r *Race) compare(own Delays, others []Delays, size int) error {
+func (r *AsideTracker) compare(own Delays, others []Delays, size int) error {
 	for part, delay := range own.parts() {
-		better, limit, fast := 0, timeouts.Silence, delay/timeouts.Clearly
+		better, limit, fast := 0, timeouts.Silence, delay/timeouts.ClearFactor
 		if errors.Is(r.verdict, asideReasons[part]) { // hysteresis: it comes back only after a quiet period
-			limit, fast = limit/timeouts.Clearly, delay/timeouts.Still
+			limit, fast = limit/timeouts.ClearFactor, delay/timeouts.StayAsideFactor
 		}
 		for _, other := range others {
 			if other.within(part, fast) {

@@ -14,7 +14,7 @@ func TestServerStepsAsideOnlyWhileClearlySlowerThanAMajority(t *testing.T) {
 	good, slow := []Delays{{}, {}}, Delays{Disk: 10 * s, Store: 10 * s}
 	process, disk, store := asideReasons[0], asideReasons[1], asideReasons[2]
 	waiting := func(d time.Duration) []Delays { return []Delays{{Store: d}, {Store: d}} }
-	var j Race
+	var j AsideTracker
 	for _, round := range []struct {
 		name   string
 		own    Delays
@@ -41,7 +41,7 @@ func TestServerStepsAsideOnlyWhileClearlySlowerThanAMajority(t *testing.T) {
 		{"they slow down", Delays{Store: 10 * s}, waiting(6 * s), store},
 		{"and stay slow", Delays{Store: 10 * s}, waiting(6 * s), nil},
 	} {
-		got := j.Round(round.own, round.others, 3)
+		got := j.Evaluate(round.own, round.others, 3)
 		if !errors.Is(got, round.want) {
 			t.Errorf("%s: got %v; want %v", round.name, got, round.want)
 		}
@@ -58,7 +58,7 @@ func TestOnlyAMinorityStepsAside(t *testing.T) {
 			all[i] = Delays{delay(), delay(), delay()}
 		}
 		for i, own := range all {
-			if new(Race).Round(own, slices.Concat(all[:i], all[i+1:]), len(all)) != nil {
+			if new(AsideTracker).Evaluate(own, slices.Concat(all[:i], all[i+1:]), len(all)) != nil {
 				aside++
 			}
 		}

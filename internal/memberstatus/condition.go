@@ -59,7 +59,7 @@ func (r *Report) currentCauses() membership.Causes {
 	if r.Missed {
 		c = c&lasting | membership.MissedRound
 	}
-	if r.Age > timeouts.Evidence {
+	if r.Age > timeouts.ResponseTTL {
 		return c&^lasting | membership.Stale
 	}
 	return c | membership.TooOld.If(version.TooOld(r.Release))

@@ -155,7 +155,7 @@ func (c *Copy) ensureCopy(ctx context.Context, o config.Options, log zerolog.Log
 		return fmt.Errorf("%w: the ZooKeepers may run on old data. To keep this tree, stop them, and run hquorum "+
 			"stay or hquorum leave. To delete it and copy the ZooKeeper anyway, add --anew, or %s", err,
 			startOverAdvice)
-	case errors.Is(err, observer.ErrNoGreeting):
+	case errors.Is(err, observer.ErrHandshakeRefused):
 		return fmt.Errorf("%w: if its servers use TLS among themselves (sslQuorum), add --quorum-cacert; "+
 			"if they use SASL (quorum.auth.enableSasl), add --quorum-jaas", err)
 	}
@@ -199,7 +199,7 @@ func (o *CopyOptions) retry(join mirror.Join, proven bool, log zerolog.Logger) m
 	return func(ctx context.Context, last znode.Zxid) (mirror.Stream, *datatree.Tree, error) {
 		for attempt := 1; ; attempt++ {
 			stream, tree, err := join(ctx, last)
-			giveUp := !proven && (attempt == attempts || o.Dir != "" || errors.Is(err, observer.ErrNoGreeting))
+			giveUp := !proven && (attempt == attempts || o.Dir != "" || errors.Is(err, observer.ErrHandshakeRefused))
 			if err == nil || giveUp || ctx.Err() != nil {
 				return stream, tree, err
 			}
@@ -252,7 +252,7 @@ func (c *Copy) checkFiles(ctx context.Context, log zerolog.Logger) error {
 		return fmt.Errorf("--zk %s: %w", c.servers(), err)
 	}
 	defer session.Close()
-	began, err := persistence.Began(c.Dir, persistence.Options{Logs: c.Logs}, session.ID())
+	began, err := persistence.HasSessionStart(c.Dir, persistence.Options{Logs: c.Logs}, session.ID())
 	if err != nil && !errors.Is(err, persistence.ErrNoLogs) {
 		return fmt.Errorf("--zk-data-dir: %w", err)
 	}

@@ -29,9 +29,9 @@ func TestCopyIsRetried(t *testing.T) {
 	}{
 		"an election":      {results: []error{io.EOF, ensemble.ErrNoLeader, nil}},
 		"a lasting fault":  {results: []error{io.EOF, io.EOF, io.EOF}},
-		"a missing login":  {results: []error{observer.ErrNoGreeting}},
+		"a missing login":  {results: []error{observer.ErrHandshakeRefused}},
 		"unreadable files": {options: CopyOptions{Dir: "data"}, results: []error{datatree.ErrDamaged}},
-		"a later copy":     {proven: true, results: []error{observer.ErrNoGreeting, io.EOF, io.EOF, io.EOF, nil}},
+		"a later copy":     {proven: true, results: []error{observer.ErrHandshakeRefused, io.EOF, io.EOF, io.EOF, nil}},
 	} {
 		results := row.results
 		synctest.Test(t, func(t *testing.T) {

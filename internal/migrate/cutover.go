@@ -135,7 +135,7 @@ func (m *cutover) Run(ctx context.Context, o CutoverOptions, report func(Event))
 	report(passed("hquorum has taken over, %v after the ensemble stopped", time.Since(began).Round(time.Millisecond)))
 	m.Moved(s.majorityLostAt, cmp.Or(served, time.Now()))
 	report(note("a reboot or a cluster manager may start the ZooKeepers on their old data",
-		"to make that impossible, "+Block))
+		"to make that impossible, "+BlockAdvice))
 	m.reportClients(ctx, report)
 	return nil
 }

@@ -70,7 +70,7 @@ func (m *cutover) checkProvable(ctx context.Context, k declaredServers) []Event 
 	})
 	began := time.Now()
 	for len(unseen) > 0 && time.Since(began) < unknownDelay && timeouts.Sleep(ctx, pollInterval) == nil {
-		for _, result := range m.Ensemble.Look(ctx) {
+		for _, result := range m.Ensemble.Probe(ctx) {
 			unseen = slices.DeleteFunc(unseen, func(s ensemble.Server) bool {
 				return s == result.Server && result.State != ensemble.Unknown
 			})

@@ -119,7 +119,7 @@ func skipHung(via access.Access) hosts.DialFunc {
 		if err != nil {
 			return nil, err
 		}
-		if _, err := zkclient.Ask(asking, socket, "srvr"); err != nil {
+		if _, err := zkclient.SendFourLetterWord(asking, socket, "srvr"); err != nil {
 			return nil, fmt.Errorf("it does not answer srvr: %w", err)
 		}
 		return via.Dial(ctx, network, address)

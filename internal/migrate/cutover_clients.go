@@ -86,7 +86,7 @@ func newReconnectTracker(sessions []zkserver.Session, requiresLogin bool, report
 // reportRefusals reports each refusal once, and stops waiting for its session.
 func (c *reconnectTracker) reportRefusals(all []hbasemodel.RefusedLogin) {
 	for _, r := range all {
-		if serverstate.Casual(r) || r.Last.Before(c.began.Add(-clientsTimeout)) {
+		if serverstate.MayBeScanner(r) || r.Last.Before(c.began.Add(-clientsTimeout)) {
 			continue
 		}
 		a, reason := c.waiting[znode.SessionID(r.Session)], r.Address+" was refused: "+r.Why

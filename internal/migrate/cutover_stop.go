@@ -26,7 +26,7 @@ type stopWatcher struct {
 	*cutover
 	proof
 	declared            declaredServers
-	lastProbe           []ensemble.Sight                   // the result of the last probe
+	lastProbe           []ensemble.ProbeResult             // the result of the last probe
 	lastKnownAt         map[ensemble.Server]time.Time      // when each server's state was last known
 	reportedState       map[ensemble.Server]ensemble.State // the state last reported for each server
 	report              func(Event)
@@ -89,7 +89,7 @@ func (s *stopWatcher) followLeader() {
 
 // probe finds out which servers have stopped, and reports changes.
 func (s *stopWatcher) probe(ctx context.Context) {
-	s.lastProbe = s.Ensemble.Look(ctx)
+	s.lastProbe = s.Ensemble.Probe(ctx)
 	if ctx.Err() != nil {
 		return
 	}
@@ -110,7 +110,7 @@ func (s *stopWatcher) probe(ctx context.Context) {
 const unknownDelay = time.Second
 
 // reportState reports a server's state if it has changed.
-func (s *stopWatcher) reportState(result ensemble.Sight) {
+func (s *stopWatcher) reportState(result ensemble.ProbeResult) {
 	was, wasReported := s.reportedState[result.Server]
 	s.reportedState[result.Server] = result.State
 	switch {
@@ -131,7 +131,7 @@ func (s *stopWatcher) reportState(result ensemble.Sight) {
 // stopped reports whether the last probe saw that a server has stopped, or got no answer from a server that the
 // operator has declared stopped.
 func (s *stopWatcher) stopped(v ensemble.Server) bool {
-	i := slices.IndexFunc(s.lastProbe, func(result ensemble.Sight) bool { return result.Server == v })
+	i := slices.IndexFunc(s.lastProbe, func(result ensemble.ProbeResult) bool { return result.Server == v })
 	return i >= 0 && (s.lastProbe[i].State == ensemble.Stopped ||
 		s.lastProbe[i].State == ensemble.Unknown && s.declared.stopped(v))
 }

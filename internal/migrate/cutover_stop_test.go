@@ -18,7 +18,7 @@ func TestLeaderConfirmsAndDisconnects(t *testing.T) {
 		gone, asked := time.Now(), 0
 		s := &stopWatcher{
 			cutover: &cutover{Ensemble: servers}, proof: proof{leaderNeededAt: gone, majorityLostAt: gone},
-			lastProbe: []ensemble.Sight{{Server: servers.Leader(), State: state}},
+			lastProbe: []ensemble.ProbeResult{{Server: servers.Leader(), State: state}},
 			report:    func(e Event) { asked += strings.Count(e.Text, "now stop") },
 		}
 		e := mirror.Evidence{Ended: gone.Add(20 * time.Millisecond)}

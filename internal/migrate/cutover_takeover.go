@@ -72,9 +72,9 @@ func probeDuring(do func() error, probe func()) error {
 
 // stillDown probes the ZooKeepers, and returns an error if they may have had a majority since the last probe.
 func (s *stopWatcher) stillDown(ctx context.Context) error {
-	s.lastProbe = s.Ensemble.Look(ctx)
+	s.lastProbe = s.Ensemble.Probe(ctx)
 	switch voters := s.Ensemble.Voters(); {
-	case voters.Sighting(s.lastProbe).Majority:
+	case voters.Summarize(s.lastProbe).Majority:
 		return errRestarted
 	case time.Since(s.confirmedAt) > maxProbeGap:
 		return errProbeGap
@@ -95,7 +95,7 @@ func (m *cutover) storeProblem() error {
 // completeCopy stores the last changes, and checks that this quorum may take over.
 func (s *stopWatcher) completeCopy(ctx context.Context, logs []persistence.Member) error {
 	s.Halt()
-	rest, err := persistence.Rest(logs, s.Mirror.Status().Known)
+	rest, err := persistence.TxnsAfter(logs, s.Mirror.Status().Known)
 	if err != nil {
 		return abortError(err)
 	}
@@ -149,7 +149,7 @@ func (s *stopWatcher) release(ctx context.Context) error {
 // enough, because hquorum may be listening on its address by now.
 func (s *stopWatcher) majorityRuns(ctx context.Context) bool {
 	if len(s.Logs) > 0 {
-		return ensemble.Former(ctx, s.Client.Servers[0], s.Client.Access).Majority
+		return ensemble.ProbeFormer(ctx, s.Client.Servers[0], s.Client.Access).Majority
 	}
 	return errors.Is(s.stillDown(ctx), errRestarted)
 }

@@ -66,13 +66,13 @@ type stateRow struct {
 type transitions map[Command]State
 
 const (
-	// Block is advice on how to keep a ZooKeeper from starting, whatever manages it.
-	Block = "in each ZooKeeper's dataDir, run `mv version-2 version-2.moved-$(date +%s) && touch version-2`"
+	// BlockAdvice is advice on how to keep a ZooKeeper from starting, whatever manages it.
+	BlockAdvice = "in each ZooKeeper's dataDir, run `mv version-2 version-2.moved-$(date +%s) && touch version-2`"
 	// startOverAdvice explains how to replace hquorum's tree with a new copy.
 	startOverAdvice = "stop hquorum on all machines, rename its data directories (with your own etcd, choose another " +
 		"prefix), and start it with the line `join` in hquorum.yaml"
-	// WithoutMajority is advice on what to do if hquorum has lost its majority.
-	WithoutMajority = "Restore the majority, and do not start the ZooKeepers on their old data. To go back without " +
+	// NoMajorityAdvice is advice on what to do if hquorum has lost its majority.
+	NoMajorityAdvice = "Restore the majority, and do not start the ZooKeepers on their old data. To go back without " +
 		"the other members, stop hquorum on all machines, and run `hquorum member survive` and `hquorum leave` here."
 	rejoinAdvice = "To move in again, restart hquorum on all machines with the line `join` in hquorum.yaml."
 )
@@ -121,14 +121,14 @@ var stateTable = []stateRow{
 	}, {
 		Contested, func(f StageFacts) bool { return len(f.Running) > 0 },
 		"hquorum is the quorum, but ZooKeeper runs again at ZOOKEEPERS, and its clients may see old data",
-		"Stop these ZooKeepers. Then, " + Block + ". Only if you went back to them on purpose, keep them: " +
+		"Stop these ZooKeepers. Then, " + BlockAdvice + ". Only if you went back to them on purpose, keep them: " +
 			startOverAdvice +
 			". If another ensemble has their ports now, leave it alone, and run `hquorum stay --for-good`.",
 		transitions{CommandStay: Settled}, // with --for-good
 	}, {
 		Stranded, func(f StageFacts) bool { return f.CanReturn && !f.Majority },
 		"nobody serves the clients: hquorum is the quorum, and has no majority",
-		WithoutMajority,
+		NoMajorityAdvice,
 		nil,
 	}, {
 		Moved, func(f StageFacts) bool { return f.CanReturn },

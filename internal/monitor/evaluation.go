@@ -135,7 +135,7 @@ func (c *evaluations) readEvents(m *hbasemodel.Model) {
 		events := m.Events(c.lastEvent, most).Events
 		for _, e := range events {
 			c.lastEvent = e.ID
-			if doctor.Remembers(e.Kind) {
+			if doctor.UsesEvent(e.Kind) {
 				c.events = append(c.events, e)
 			}
 		}
@@ -156,15 +156,15 @@ func (l *Monitor) evaluateCluster(parent string, parents []string, known facts) 
 	c, now := l.evaluations, l.o.Now()
 	x := &doctor.Input{Now: now, Snapshot: snapshot, Parents: parents, Silence: l.o.Silence, Restore: l.o.Restore}
 	for _, e := range c.events {
-		if e.Cluster == parent && now.Sub(e.Time) <= doctor.Memory {
+		if e.Cluster == parent && now.Sub(e.Time) <= doctor.EventWindow {
 			x.Events = append(x.Events, e)
 		}
 	}
 	known.addTo(x)
 	if l.IsPast() {
-		x.Untold.Probes = "the history does not record what HBase answered"
+		x.MissingReasons.Probes = "the history does not record what HBase answered"
 	} else if l.hasProber() {
-		x.Untold.Probes = "HBase's servers have not been called yet"
+		x.MissingReasons.Probes = "HBase's servers have not been called yet"
 	}
 	if c.evaluators[parent] == nil {
 		c.evaluators[parent] = doctor.NewEvaluator(*l.o.Thresholds)

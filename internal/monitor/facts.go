@@ -145,6 +145,6 @@ func (l *Monitor) completeSessions(ctx context.Context, sessions []*hbasemodel.S
 func (f *facts) addTo(c *doctor.Input) {
 	c.About = f.about.value
 	c.Sessions, c.Watches, c.Traffic = f.sessions.value, f.watches.value, f.traffic.value
-	c.Asked = f.sessions.at
-	c.Untold = doctor.Untold{Sessions: f.sessions.reason(), Watches: f.watches.reason(), Traffic: f.traffic.reason()}
+	c.PolledAt = f.sessions.at
+	c.MissingReasons = doctor.MissingReasons{Sessions: f.sessions.reason(), Watches: f.watches.reason(), Traffic: f.traffic.reason()}
 }

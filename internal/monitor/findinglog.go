@@ -51,7 +51,7 @@ func findingLogOf(o Options) *incident.FindingLog {
 	case !holds, o.Past != nil && len(o.Silence) > 0: // the caller wants a new evaluation, not the recorded one
 		return nil
 	default:
-		return holder.Logbook()
+		return holder.FindingLog()
 	}
 }
 
@@ -63,7 +63,7 @@ func (l *Monitor) recordCluster(c *doctor.Input, v doctor.Verdict, r *doctor.Rep
 	if m := c.Snapshot.Masters.Active; m != nil && m.Readiness != nil {
 		x.Masters = map[int64]*hbasemodel.Readiness{m.Origin.Czxid: m.Readiness}
 	}
-	x.State, x.Gist = string(v.State), fmt.Sprint(d.Outline, v.Text, v.Regions)
+	x.State, x.Fingerprint = string(v.State), fmt.Sprint(d.Outline, v.Text, v.Regions)
 	x.Details, _ = json.Marshal(d) // cannot fail for this type
 	l.record(x, r)
 }
@@ -74,7 +74,7 @@ func (l *Monitor) record(x incident.Evaluation, r *doctor.Report) {
 	}
 	x.Found, x.Silenced, x.Skipped, x.Resolved = r.Anomalies, r.Silenced, r.NotExamined, r.Cleared
 	x.Expires = l.Now().Add(2 * (l.evaluationPause() + evaluateTimeout))
-	l.findingLog.Note(x)
+	l.findingLog.Record(x)
 }
 
 // logChanges writes a log message for each finding that has begun or ended. open lists the findings whose start has
@@ -118,7 +118,7 @@ func containsFinding(all []doctor.Anomaly, a doctor.Anomaly) bool {
 // a live Monitor, and during the replay.
 func (l *Monitor) records(from time.Time) map[string]incident.LogRecord {
 	switch {
-	case l.findingLog == nil || !l.IsPast() || !l.o.Past.There():
+	case l.findingLog == nil || !l.IsPast() || !l.o.Past.ReachedPoint():
 		return nil
 	case l.Now().Sub(from) > maxEndedAge:
 		return l.findingLog.Read(from, l.Now())

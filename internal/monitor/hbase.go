@@ -32,14 +32,14 @@ type HBaseOptions struct {
 
 // ProbingMember is what a server of the quorum contributes to the checks.
 type ProbingMember struct {
-	Board probe.Board
+	Notes probe.Notes
 	// Origins returns the client address of each session, including those of the other members.
 	Origins func() map[hbasemodel.SessionID]string
 }
 
-// LookUp creates a locator pool for l, and returns it. Call it before Check, and before l is served. The caller closes
+// AttachLocators creates a locator pool for l, and returns it. Call it before Check, and before l is served. The caller closes
 // the pool.
-func (o HBaseOptions) LookUp(l *Monitor) *regions.Pool {
+func (o HBaseOptions) AttachLocators(l *Monitor) *regions.Pool {
 	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
 		l.Model().NoteLogin("")
 	}
@@ -61,7 +61,7 @@ func (o HBaseOptions) Check(ctx context.Context, l *Monitor) {
 			textfmt.FlagOrField("--hbase-networks", "lookout.Options.Networks"),
 	}
 	if o.Member != nil {
-		q.Board, q.Advice = o.Member.Board, "add its network to --crash-detection-networks"
+		q.Notes, q.Advice = o.Member.Notes, "add its network to --crash-detection-networks"
 	}
 	o.RPC.Log = o.Log.With().Str("part", "checks").Logger()
 	probe.New(probe.Options{

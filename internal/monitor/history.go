@@ -27,7 +27,7 @@ import (
 // History returns the latest changes, at most the given number. If the quorum keeps no history, Told is false and there
 // is no error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or explains why the quorum could not
 // answer.
-func (l *Monitor) History(ctx context.Context, of sourceapi.Changed, most int) (*apitypes.History, error) {
+func (l *Monitor) History(ctx context.Context, of sourceapi.ChangeFilter, most int) (*apitypes.History, error) {
 	if err := l.away(); err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (l *Monitor) attribute(ctx context.Context, historian sourceapi.Historian, 
 	for _, h := range d.Rows {
 		byPath[h.Origin.Path] = &lastChanges{}
 	}
-	all := sourceapi.Changed{Path: "/", Below: true, Since: d.From}
+	all := sourceapi.ChangeFilter{Path: "/", Below: true, Since: d.From}
 	paths := slices.AppendSeq([]string{}, maps.Keys(byPath)) // nil would mean all
 	differs := func(path string, _ *sourceapi.Change) bool { return byPath[path] != nil }
 	_, err := someChanges(ctx, historian, all, paths, differs, func(c sourceapi.Change) {
@@ -294,14 +294,14 @@ type selector = func(path string, c *sourceapi.Change) bool
 // filteringHistorian is a Historian that does less work if it knows which changes are wanted.
 type filteringHistorian interface {
 	SomeChanges(
-		ctx context.Context, of sourceapi.Changed, paths []string, selects selector, each func(sourceapi.Change),
+		ctx context.Context, of sourceapi.ChangeFilter, paths []string, selects selector, each func(sourceapi.Change),
 	) (since time.Time, err error)
 }
 
 // someChanges is like h.Changes, but delivers only the changes that selects accepts. paths is a hint: unless it is nil,
 // it must list the znodes of all those changes.
 func someChanges(
-	ctx context.Context, h sourceapi.Historian, of sourceapi.Changed, paths []string,
+	ctx context.Context, h sourceapi.Historian, of sourceapi.ChangeFilter, paths []string,
 	selects selector, each func(sourceapi.Change),
 ) (since time.Time, err error) {
 	if s, is := h.(filteringHistorian); is {
@@ -330,7 +330,7 @@ func (l *Monitor) peek(ctx context.Context, path string) (hbasemodel.Znode, erro
 
 // whyNoHistory explains why the quorum is not an hbasemodel.Historian.
 func (l *Monitor) whyNoHistory() string {
-	if server, is := l.o.Quorum.(incident.LogHolder); is && server.Logbook() == nil {
+	if server, is := l.o.Quorum.(incident.LogHolder); is && server.FindingLog() == nil {
 		return "this hquorum keeps no history: set " + textfmt.ServeFlags("--keep-history")
 	}
 	return "the client port does not show the past: " + textfmt.FlagOrField(
@@ -342,8 +342,8 @@ func (l *Monitor) whyNoHistory() string {
 type Past interface {
 	// Now returns the time that the replay has reached.
 	Now() time.Time
-	// There reports whether the replay has reached the requested moment.
-	There() bool
+	// ReachedPoint reports whether the replay has reached the requested moment.
+	ReachedPoint() bool
 }
 
 // replaySink is the sink for a replay of the history. It runs the doctor as the replay advances.
@@ -366,7 +366,7 @@ func (p *replaySink) Ready(zxid int64, at time.Time) {
 	p.Model.Ready(zxid, at)
 	p.l.live.Store(true)
 	p.skipped++
-	if slowdown := int(p.l.slowdown.Load()); p.skipped < slowdown && !p.l.o.Past.There() {
+	if slowdown := int(p.l.slowdown.Load()); p.skipped < slowdown && !p.l.o.Past.ReachedPoint() {
 		return
 	}
 	p.skipped = 0
@@ -374,7 +374,7 @@ func (p *replaySink) Ready(zxid int64, at time.Time) {
 	p.facts.poll(p.ctx, p.l)
 	p.l.evaluations.setFacts(p.facts)
 	p.l.evaluate(p.ctx)
-	if p.l.o.Past.There() {
+	if p.l.o.Past.ReachedPoint() {
 		p.l.reportRecorded()
 		problem := ""
 		if p.outage.Has(at) {

@@ -48,7 +48,7 @@ func (l *Monitor) Incident(ctx context.Context, parent string, from time.Time) (
 		f.Problems[n].Anomaly = l.publicFinding(acls, p.Anomaly)
 	}
 	if s.Cluster.Withheld {
-		i.Untold = append(i.Untold, serverstate.Unread(s.Cluster)+".")
+		i.Untold = append(i.Untold, serverstate.DescribeUnread(s.Cluster)+".")
 	}
 	err = l.collectEvents(ctx, f, i)
 	if err != nil {
@@ -58,7 +58,7 @@ func (l *Monitor) Incident(ctx context.Context, parent string, from time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	t := incident.Tell(f)
+	t := incident.BuildEventLog(f)
 	i.Verdicts, i.Open, i.Outages, i.Unusual, i.Routine = t.Verdicts, t.Open, t.Outages, t.Unusual, t.Routine
 	i.Overview, i.Severity, i.Omitted, i.Rows = t.Overview, t.Severity, t.Omitted, t.Rows
 	i.Members, i.Normal, i.Untold = t.Members, t.Normal, append(i.Untold, t.Untold...)
@@ -81,7 +81,7 @@ func (l *Monitor) collectFindings(f *incident.Facts, i *apitypes.Incident, found
 	f.Problems = slices.DeleteFunc(f.Problems, func(p incident.Problem) bool {
 		return !p.Over.IsZero() && p.Over.Before(f.From)
 	})
-	f.Forgotten, i.Untold = len(forgotten) > 0 || found.Examined.IsZero(), append(i.Untold, forgotten...)
+	f.FindingsIncomplete, i.Untold = len(forgotten) > 0 || found.Examined.IsZero(), append(i.Untold, forgotten...)
 	skipped := map[string]bool{}
 	for _, n := range found.NotExamined {
 		skipped[n.Rule] = true
@@ -98,7 +98,7 @@ const probeOnlyOutages = "Outages that only calls to HBase show, such as offline
 func (l *Monitor) collectRecorded(f *incident.Facts, found *assessment) (lacks []string) {
 	records := l.records(f.From)
 	r, own := records[found.Cluster], records[""]
-	f.Problems, f.MemberProblems, f.MemberPast = append(f.Problems, found.endedFindings(r)...), own.Found, own.Ended
+	f.Problems, f.MemberProblems, f.EndedMemberProblems = append(f.Problems, found.endedFindings(r)...), own.Found, own.Ended
 	f.Verdicts, f.Readiness = r.Verdicts, r.Masters
 	switch {
 	case r.Watched(f.From, f.To):
@@ -174,7 +174,7 @@ func (l *Monitor) collectChanges(
 	var foreign []*apitypes.Change
 	acls := l.checkACLs(ctx)
 	f.Authors = map[int64]string{}
-	cluster := sourceapi.Changed{Path: i.Cluster, Below: true, Since: f.From}
+	cluster := sourceapi.ChangeFilter{Path: i.Cluster, Below: true, Since: f.From}
 	selects := func(_ string, c *sourceapi.Change) bool {
 		if c.Owned != nil {
 			servers[c.Session] = true
@@ -200,7 +200,7 @@ func (l *Monitor) collectChanges(
 			maxForeignChanges, i.Cluster))
 	}
 	for _, c := range foreign[:min(len(foreign), maxForeignChanges)] {
-		f.Strangers = append(f.Strangers, incident.Change{
+		f.ForeignChanges = append(f.ForeignChanges, incident.Change{
 			Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Path: c.Path, By: c.By(), Meaning: c.Meaning(),
 		})
 	}

@@ -25,8 +25,8 @@ import (
 func TestOverHquorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server, err := zkserver.New(t.Context(), zkserver.Config{
-			Noted:  func(znode.Path) bool { return true },
-			Sought: func(p znode.Path) bool { return strings.HasSuffix(string(p), "/hbaseid") },
+			Noted:           func(znode.Path) bool { return true },
+			CountsAsMissing: func(p znode.Path) bool { return strings.HasSuffix(string(p), "/hbaseid") },
 		}, memstore.New())
 		if err != nil {
 			t.Fatal(err)

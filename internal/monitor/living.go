@@ -13,9 +13,9 @@ type Sample struct {
 	Count int
 }
 
-// Living returns the number of live region servers over time, beginning at from. It derives them from the live servers
+// LiveServerCounts returns the number of live region servers over time, beginning at from. It derives them from the live servers
 // and the departures.
-func Living(s *hbasemodel.Snapshot, from time.Time) []Sample {
+func LiveServerCounts(s *hbasemodel.Snapshot, from time.Time) []Sample {
 	var changes []Sample
 	add := func(since, left time.Time) {
 		if since.Before(from) {

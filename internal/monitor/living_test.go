@@ -22,7 +22,7 @@ func TestLivingCountsRegionServersOverTime(t *testing.T) {
 			{Role: hbasemodel.RoleMaster, Departure: hbasemodel.Departure{Since: at(1), Left: at(4)}},
 		}},
 	}
-	if got, want := Living(s, at(3)), []Sample{{at(3), 2}, {at(4), 1}, {at(5), 2}}; !slices.Equal(got, want) {
+	if got, want := LiveServerCounts(s, at(3)), []Sample{{at(3), 2}, {at(4), 1}, {at(5), 2}}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }

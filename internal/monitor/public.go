@@ -201,7 +201,7 @@ func (l *Monitor) protectedLater(ctx context.Context, at string) bool {
 	files, knows := l.o.Quorum.(interface {
 		ProtectedLater(ctx context.Context, path string, present *hbasemodel.Stat) bool
 	})
-	if !knows || !l.IsPast() || !l.o.Past.There() {
+	if !knows || !l.IsPast() || !l.o.Past.ReachedPoint() {
 		return false
 	}
 	if l.o.Present != nil {
@@ -244,7 +244,7 @@ func (l *Monitor) checkACLs(ctx context.Context) *aclCheck {
 func (l *Monitor) checkACLsUntimed(ctx context.Context) *aclCheck {
 	return &aclCheck{
 		l: l, ctx: ctx, public: map[string]bool{}, absent: map[string]bool{},
-		usePastACLs: l.IsPast() && l.o.Past.There(),
+		usePastACLs: l.IsPast() && l.o.Past.ReachedPoint(),
 	}
 }
 

@@ -254,8 +254,8 @@ func (l *Monitor) publicAssessment(a *assessment) {
 	}
 	v.Missing, a.NotExamined = serverstate.Missing(public, l.Now()), slices.Clone(a.NotExamined)
 	for i, n := range a.NotExamined {
-		if n.Reason == serverstate.Unread(whole) { // what even hquorum's own login may not read
-			a.NotExamined[i].Reason = serverstate.Unread(public.Cluster)
+		if n.Reason == serverstate.DescribeUnread(whole) { // what even hquorum's own login may not read
+			a.NotExamined[i].Reason = serverstate.DescribeUnread(public.Cluster)
 		}
 	}
 }

@@ -150,7 +150,7 @@ func whyUncounted(c *doctor.Input, silent map[string]serverstate.Trouble) string
 	case s.RegionServers.Keeping.Hidden, s.Meta.Keeping.Hidden:
 		return "ACLs hide where they are"
 	case p == nil:
-		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
+		return cmp.Or(c.MissingReasons.Probes, "HBase checks are turned off")
 	case p.Unread != "":
 		return p.Unread
 	case p.Census == nil:

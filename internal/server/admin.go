@@ -203,7 +203,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, mon *mo
 		On: p.Config.HBaseChecks, Counters: p.Config.HBaseCounters, Networks: networks, Server: p.server.Server,
 	}
 	site := web.New(ctx, web.Options{
-		Lookout: mon,
+		Monitor: mon,
 		HBase:   p.HBase,
 		Named:   p.Config.ZnodeParents,
 		Checks:  checks,

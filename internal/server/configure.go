@@ -58,7 +58,7 @@ func configureHBase(c *zkserver.Config, o config.Options, observers *supervisor.
 	if c.ProcessNetworks, err = o.Networks(); err != nil {
 		return err
 	}
-	c.Sought = func(p znode.Path) bool { return znodepaths.Sought(string(p), parents) }
+	c.CountsAsMissing = func(p znode.Path) bool { return znodepaths.IsClientLookup(string(p), parents) }
 	if o.KeepDepartures > 0 {
 		c.Noted = znodepaths.Filter(parents)
 		c.KeepDepartures = o.KeepDepartures

@@ -86,7 +86,7 @@ func (c *continuity) check(ctx context.Context, s *instance.Instance, hasRelay b
 		once := store.Txn{Compares: []store.Compare{{Key: note.Key}}, Ops: []store.Op{note}}
 		_, err = replica.CommitOnce(ctx, s.Store, once)
 	}
-	if err == nil && f.Posted {
+	if err == nil && f.DisputePosted {
 		err = setDispute(ctx, s, rollback.Disputes.Delete(configuredName(c.config)))
 	}
 	if err == nil && d.Assume {
@@ -119,10 +119,10 @@ func (c *continuity) gather(ctx context.Context, s *instance.Instance, hasRelay 
 	f.hasTree = len(meta.Kvs) > 0
 	// Every release writes the meta key once when it creates an empty tree, and at least twice when it restores one.
 	f.Imported = c.joining || f.hasTree && meta.Kvs[0].Version > 1
-	f.Remembers, f.Elsewhere = f.seen.Zxid != 0, f.seen.elsewhere(c.config.External.Endpoints)
-	f.Disputed, f.Posted = f.seen.Disputed, f.dispute.After != 0
-	f.Restored, f.Again = c.config.Restored, c.restoredAgain()
-	if f.Remembers {
+	f.HasMark, f.OtherEndpoints = f.seen.Zxid != 0, f.seen.elsewhere(c.config.External.Endpoints)
+	f.Disputed, f.DisputePosted = f.seen.Disputed, f.dispute.After != 0
+	f.Restored, f.RestoredLastStart = c.config.Restored, c.restoredAgain()
+	if f.HasMark {
 		return f, nil
 	}
 	unserved := !f.hasTree
@@ -153,7 +153,7 @@ func (c *continuity) refuseEtcd(f startFacts) error {
 	if f.hasTree {
 		found = "another program has founded a new tree"
 	}
-	if f.Remembers {
+	if f.HasMark {
 		why = "this server had a tree before"
 		accept = "remove " + c.seenFile() + ", or give another quorum's server another --data-dir"
 	}
@@ -168,7 +168,7 @@ func (c *continuity) leaveToOperator(ctx context.Context, s *instance.Instance, 
 		return err
 	}
 	var why error = dispute
-	if f.Elsewhere {
+	if f.OtherEndpoints {
 		why = fmt.Errorf("this server has seen writes that etcd lacks, at %s", strings.Join(f.seen.Endpoints, ","))
 	}
 	return fmt.Errorf("%w: if it has used a copy of etcd, as in a rehearsal, remove %s; if this etcd was restored "+
@@ -181,7 +181,7 @@ func (c *continuity) assumeLoss(ctx context.Context, s *instance.Instance, f sta
 	claim, err := rollback.Assume(ctx, s.Store)
 	if err == nil && claim != nil {
 		why := "--restored says that etcd was restored"
-		if !f.Remembers {
+		if !f.HasMark {
 			why += ", and without an earlier start in its --data-dir, this server cannot tell if that is a leftover"
 		}
 		err = c.report(ctx, claim, why)

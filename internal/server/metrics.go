@@ -18,7 +18,7 @@ import (
 
 // storage is where the data is kept, as metrics tell of it. A backend.Backend is one.
 type storage interface {
-	Databases(context.Context) []backend.Fare
+	Databases(context.Context) []backend.DatabaseStatus
 	Disks() []backend.Disk
 	Warnings() []error
 }

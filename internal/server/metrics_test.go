@@ -22,7 +22,7 @@ import (
 // nowhere is a storage without members.
 type nowhere struct{}
 
-func (nowhere) Databases(context.Context) []backend.Fare { return nil }
+func (nowhere) Databases(context.Context) []backend.DatabaseStatus { return nil }
 
 func (nowhere) Disks() []backend.Disk { return nil }
 func (nowhere) Warnings() []error     { return nil }
@@ -30,8 +30,8 @@ func (nowhere) Warnings() []error     { return nil }
 // somewhere is a storage of two members, one of which is away.
 type somewhere struct{}
 
-func (somewhere) Databases(context.Context) []backend.Fare {
-	return []backend.Fare{
+func (somewhere) Databases(context.Context) []backend.DatabaseStatus {
+	return []backend.DatabaseStatus{
 		{Endpoint: "https://user:secret@e1:2379", Database: backend.Database{Size: 300, InUse: 200, Quota: 1000},
 			Alarms: []string{"NOSPACE"}, HasLeader: true, Term: 7, Flush: 2 * time.Millisecond},
 		{Endpoint: "e2:2379", Err: errors.New("away")},

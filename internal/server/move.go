@@ -37,7 +37,7 @@ type progress struct {
 	formerAccess access.Access // how the copy reached the ZooKeeper; zero without the option join
 	members      func() *membership.Membership
 	waitsForPort func() bool // reports whether the server lacks its client port
-	sighting     atomic.Pointer[ensemble.Sighting]
+	sighting     atomic.Pointer[ensemble.ProbeSummary]
 }
 
 // formerProbeInterval is the time between two probes of the former ZooKeeper.
@@ -53,15 +53,15 @@ func (p *progress) follow(ctx context.Context) error {
 }
 
 // probeFormer probes the former ZooKeeper now. If that has a majority, it withdraws a handover that is still pending.
-func (p *progress) probeFormer(ctx context.Context, timeout time.Duration) ensemble.Sighting {
+func (p *progress) probeFormer(ctx context.Context, timeout time.Duration) ensemble.ProbeSummary {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	at, servers, via := mirror.PositionOf(p.server), p.server.Replica().Former(), p.formerAccess
+	at, servers, via := mirror.PositionOf(p.server), p.server.Replica().FormerEnsemble(), p.formerAccess
 	// The ZooKeeper's hosts may be unknown, but it may be the program that has this server's port.
 	if servers == "" && (p.server.Left() || p.waitsForPort()) {
 		servers, via = p.address, access.Access{}
 	}
-	seen := ensemble.Former(ctx, servers, via)
+	seen := ensemble.ProbeFormer(ctx, servers, via)
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		p.sighting.Store(&seen)
 	}
@@ -72,8 +72,8 @@ func (p *progress) probeFormer(ctx context.Context, timeout time.Duration) ensem
 }
 
 // lastSighting returns the result of the last probe.
-func (p *progress) lastSighting() ensemble.Sighting {
-	return *cmp.Or(p.sighting.Load(), &ensemble.Sighting{})
+func (p *progress) lastSighting() ensemble.ProbeSummary {
+	return *cmp.Or(p.sighting.Load(), &ensemble.ProbeSummary{})
 }
 
 func (p *progress) stage(m *membership.Membership) migrate.Stage {
@@ -155,7 +155,7 @@ const (
 type Route struct {
 	// Refusal is the reason why the quorum cannot leave now. If it is set, the other fields are not.
 	Refusal string
-	// Servers describes the former ZooKeeper, as for ensemble.Former. Members names hquorum's other members.
+	// Servers describes the former ZooKeeper, as for ensemble.ProbeFormer. Members names hquorum's other members.
 	Servers string
 	Members []string
 	// Left means that the quorum has left.
@@ -195,9 +195,9 @@ func (w *wayBack) read(ctx context.Context) (Route, error) {
 	note, failed := w.keys.Get(ctx, leaveKey)
 	if err := cmp.Or(err, failed); err != nil {
 		return Route{}, fmt.Errorf("the quorum does not answer (%w), and may have lost its majority. %s", err,
-			migrate.WithoutMajority)
+			migrate.NoMajorityAdvice)
 	}
-	r := Route{Servers: own.Replica().Former(), Left: w.server.Left(), Zxid: w.server.Zxid()}
+	r := Route{Servers: own.Replica().FormerEnsemble(), Left: w.server.Left(), Zxid: w.server.Zxid()}
 	_ = json.Unmarshal(note.Value, &r.Written) // without the note, the directories are unknown
 	for _, member := range w.members().Members {
 		if member.Name != w.name {
@@ -273,7 +273,7 @@ func (w *wayBack) stay(ctx context.Context, forGood bool) (string, error) {
 	case !forGood && next == migrate.Moved:
 		return "hquorum leave is cancelled: clients are served again, and you can still go back to ZooKeeper. " +
 			"Do not run the steps that it printed: their data is out of date. To keep the ZooKeepers from starting, " +
-			migrate.Block, nil
+			migrate.BlockAdvice, nil
 	case running != "" && (!forGood || !w.handedOver()):
 		return "", fmt.Errorf("cannot stay now: %v", w.stage(w.members()))
 	case !forGood:

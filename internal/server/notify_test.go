@@ -57,7 +57,7 @@ func TestNotify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reply, err := zkclient.Ask(t.Context(), conn, "ruok"); reply != "imok" {
+	if reply, err := zkclient.SendFourLetterWord(t.Context(), conn, "ruok"); reply != "imok" {
 		t.Errorf("said to be ready, and answers %q, %v", reply, err)
 	}
 	stop()

@@ -258,7 +258,7 @@ func (l *logins) Trials(ctx context.Context) []migrate.KerberosCheck {
 		return nil
 	}
 	// After a start, the servers need up to two rounds of polling to learn each other's addresses.
-	_ = timeouts.Sleep(ctx, timeouts.Answer) // if ctx has ended, the checks report that
+	_ = timeouts.Sleep(ctx, timeouts.ResponseTimeout) // if ctx has ended, the checks report that
 	others := peerstatus.AskAll[migrate.KerberosCheck](ctx, l.peers, kerberosCheckPath, migrate.KerberosCheckTimeout)
 	return append(slices.Collect(maps.Values(others)), migrate.CheckKerberos(ctx, l.name, l.sasl))
 }

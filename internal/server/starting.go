@@ -42,7 +42,7 @@ func newStarting(o config.Options, own *credentials, listeners []net.Listener) *
 	if o.ReadOnlyMode { // as on a server that has started
 		whitelist = append(slices.Clip(whitelist), "isro")
 	}
-	d.words, s.commands = admin.Waiting(version.Number, whitelist)
+	d.words, s.commands = admin.StartingWords(version.Number, whitelist)
 	if own.tls != nil {
 		d.tls = own.tls.Config()
 	}

@@ -163,7 +163,7 @@ func TestStartupListenerKeepsToThePortsTransport(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := startupListener{tls: &tls.Config{Certificates: []tls.Certificate{own}}}
-		d.words, _ = admin.Waiting("test", nil)
+		d.words, _ = admin.StartingWords("test", nil)
 		if d.o.TLS.Both = c.both; c.plainPort {
 			d.o.Listen = []string{l.Addr().String()}
 		}

@@ -71,7 +71,7 @@ func TestSaveTheFirstRelease(t *testing.T) {
 		// The leftovers of an interrupted conversion are not part of the tree.
 		left := []store.Op{{Key: "m/writer", Value: record.Writer{ID: "a"}.Append(nil)},
 			{Key: store.Key(record.PageKey(1)), Value: []byte("p")},
-			{Key: store.Key(record.OfficeKey("/hbase/master", 1)), Value: []byte("o")}}
+			{Key: store.Key(record.RegistrationKey("/hbase/master", 1)), Value: []byte("o")}}
 		if _, err := st.Commit(t.Context(), store.Txn{Ops: left}); err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +102,7 @@ func TestRestoreOverTheFirstRelease(t *testing.T) {
 				t.Errorf("%s is left over", key)
 			}
 		}
-		if office := record.OfficeKey("/hbase/rs/alive,16020,1",
+		if office := record.RegistrationKey("/hbase/rs/alive,16020,1",
 			0); !slices.ContainsFunc(slices.Collect(maps.Keys(keys(t, st))), func(key store.Key) bool {
 			return strings.HasPrefix(string(key), office[:len(office)-16])
 		}) {

@@ -40,12 +40,12 @@ func ByAudience(l *monitor.Monitor, serve func(view *monitor.Monitor, trusted bo
 // setPublicity waits until the monitor has loaded the tree. It then lets the clients of Checks.Server see as much of
 // the departures as a visitor may.
 func setPublicity(ctx context.Context, o Options) {
-	for changes := o.Lookout.Changes(); o.Lookout.State().Phase != monitor.Watching; {
+	for changes := o.Monitor.Changes(); o.Monitor.State().Phase != monitor.Watching; {
 		if changes.Next(ctx) != nil {
 			return
 		}
 	}
-	o.Checks.Server.SetPublicity(publicity{o.Lookout.Public().Model()})
+	o.Checks.Server.SetPublicity(publicity{o.Monitor.Public().Model()})
 }
 
 // publicity implements zkserver.Publicity with a visitor's view of the model.

@@ -24,7 +24,7 @@ func TestPublicityHidesWhatVisitorsMayNotSee(t *testing.T) {
 		{cluster: "/job", protected: "/job/master"},
 		{cluster: "/unknown"},
 	} {
-		q := apitest.Furnished()
+		q := apitest.SampleQuorum()
 		for _, p := range []string{"/job", "/job/backup-masters", "/job/master"} {
 			q.Put(p, nil, 0)
 		}

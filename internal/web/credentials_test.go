@@ -23,9 +23,9 @@ import (
 
 // answered returns a monitor of an HBase whose servers have given answers with names that begin with "zz_".
 func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Monitor, *Site) {
-	q := apitest.Furnished()
-	l := apitest.Watched(t, q, "/hbase")
-	site := New(t.Context(), Options{Lookout: l, HBase: rpc, Log: zerolog.Nop()})
+	q := apitest.SampleQuorum()
+	l := apitest.Monitor(t, q, "/hbase")
+	site := New(t.Context(), Options{Monitor: l, HBase: rpc, Log: zerolog.Nop()})
 	t.Cleanup(site.Close)
 	masters, err := l.Model().Masters("/hbase")
 	if err != nil {
@@ -135,7 +135,7 @@ func TestAnswersToCredentialsAreProtected(t *testing.T) {
 func TestLookupsWithCredentialsAreProtected(t *testing.T) {
 	hbase := fakehbase.Start(t)
 	hbase.Stock(apitest.RS1, apitest.RS2)
-	l := apitest.Looking(t, hbase.Meta, hbase.Master)
+	l := apitest.MonitorWithLookups(t, hbase.Meta, hbase.Master)
 	lookups := l.Locators()
 	expect := func(l *monitor.Monitor, a *regions.Pool, want int) {
 		t.Helper()

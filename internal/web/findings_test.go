@@ -65,7 +65,7 @@ func startWatcher(t *testing.T, dir string, store *memstore.Store) *watcher {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.seen.Run(ctx) })
-	w.site = New(ctx, Options{Lookout: w.seen, Past: replay.Options{Dir: dir, Kind: "hquorum"}, Began: began})
+	w.site = New(ctx, Options{Monitor: w.seen, Past: replay.Options{Dir: dir, Kind: "hquorum"}, Began: began})
 	w.stop = sync.OnceFunc(func() {
 		cancel()
 		running.Wait()
@@ -201,7 +201,7 @@ func TestIncidentHasTheDeparturesOfARestore(t *testing.T) {
 
 // writeWeek writes the history of a week in which each minute has a change of a znode, and an outage.
 func writeWeek(b *testing.B, dir string, began time.Time) {
-	noError(b, persistence.Keep(dir, 0, func(out io.Writer) (znode.Zxid, error) { return 0, datatree.New().Write(out) }))
+	noError(b, persistence.WriteArchiveSnapshot(dir, 0, func(out io.Writer) (znode.Zxid, error) { return 0, datatree.New().Write(out) }))
 	log, err := persistence.NewLog(dir, 0, 1)
 	noError(b, err)
 	paths := []znode.Path{"/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/busy"}
@@ -225,9 +225,9 @@ func writeWeek(b *testing.B, dir string, began time.Time) {
 			Summary: "1 region of table orders is offline",
 			Message: strings.Repeat(words, 15), Advice: strings.Repeat(words, 20),
 		}}
-		book.Note(x)
+		book.Record(x)
 		x.At, x.State, x.Found, x.Resolved = x.At.Add(30*time.Second), "healthy", nil, x.Found
-		book.Note(x)
+		book.Record(x)
 		if n%1000 == 999 {
 			book.Read(time.Now(), time.Now()) // which writes first
 		}
@@ -240,7 +240,7 @@ func BenchmarkWeek(b *testing.B) {
 	writeWeek(b, files.Dir, time.Now().Add(-week))
 	quorum, err := replay.New(files)
 	noError(b, err)
-	site := New(b.Context(), Options{Lookout: monitor.New(monitor.Options{Quorum: quorum, Past: quorum}), Past: files})
+	site := New(b.Context(), Options{Monitor: monitor.New(monitor.Options{Quorum: quorum, Past: quorum}), Past: files})
 	defer site.Close()
 	for name, path := range map[string]string{"api": "/v1/clusters/hbase/incident", "page": "/incident"} {
 		b.Run(name, func(b *testing.B) {

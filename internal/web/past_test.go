@@ -62,7 +62,7 @@ func visit(t *testing.T, store *memstore.Store, history string) visitor {
 		t.Fatal(err)
 	}
 	site := New(t.Context(),
-		Options{Lookout: seen, Past: replay.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
+		Options{Monitor: seen, Past: replay.Options{Dir: history, Kind: "hquorum"}, Log: zerolog.Nop()})
 	t.Cleanup(site.Close)
 	site.Present.HandleFunc("/present",
 		func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })

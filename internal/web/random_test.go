@@ -39,7 +39,7 @@ import (
 // recovered.
 func TestRandomHistoriesCauseNoPanic(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
-	files, _ := filepath.Glob("../../../hbasemodel/payload/testdata/[0-9]*.txt")
+	files, _ := filepath.Glob("../../hbasemodel/payload/testdata/[0-9]*.txt")
 	first, seeds := suite.Seed(), suite.Size[uint64](1, 200)
 	for seed := first; seed < first+seeds; seed++ {
 		recorded, err := sourcetest.Recording(files[seed%uint64(len(files))])
@@ -88,7 +88,7 @@ func (h *randomHistory) play() {
 
 func (h *randomHistory) start() visitor {
 	t, dir := h.t, h.t.TempDir()
-	noted := func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) }
+	noted := func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) }
 	var err error
 	h.server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}, Noted: noted}, memstore.New())
 	if err != nil {
@@ -102,7 +102,7 @@ func (h *randomHistory) start() visitor {
 	seen := monitor.New(monitor.Options{Quorum: source})
 	go func() { _ = seen.Run(t.Context()) }()
 	files := replay.Options{Dir: dir, Kind: "hquorum"}
-	site := New(t.Context(), Options{Lookout: seen, Past: files, HBase: offline})
+	site := New(t.Context(), Options{Monitor: seen, Past: files, HBase: offline})
 	t.Cleanup(site.Close)
 	return visitor{site}
 }
@@ -228,7 +228,7 @@ var pageParameters = strings.Fields("all at cluster from last name only path q r
 
 // TestOddAddressesBreakNoPage gives long and malformed values to each parameter of each route and page.
 func TestOddAddressesBreakNoPage(t *testing.T) {
-	recorded, err := sourcetest.Recording("../../../hbasemodel/payload/testdata/2.6.4.txt")
+	recorded, err := sourcetest.Recording("../../hbasemodel/payload/testdata/2.6.4.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,8 +71,8 @@ func (r loggedSource) Logbook() *incident.FindingLog { return r.findings }
 
 // Options configures a Site.
 type Options struct {
-	// Lookout provides the quorum's current or last known state.
-	Lookout *monitor.Monitor
+	// Monitor provides the quorum's current or last known state.
+	Monitor *monitor.Monitor
 	// HBase configures the calls to HBase's servers.
 	HBase hbaserpc.Options
 	// Named are the parents of the clusters that the operator has named. See hbaseclient.Trust.
@@ -83,7 +83,7 @@ type Options struct {
 	Past   replay.Options
 	NoPast string
 	// Began is the start time of the server that writes the history in Past, or zero if there is no such server. If
-	// it is set, the Lookout receives what the history knows about the time before.
+	// it is set, the Monitor receives what the history knows about the time before.
 	Began time.Time
 	// ShowProtected makes Serve treat every request as Trusted.
 	ShowProtected bool
@@ -95,7 +95,7 @@ type Site struct {
 	http.Handler
 	// Present serves the present. The caller may add routes to it before the first request.
 	Present *http.ServeMux
-	lookups *regions.Pool // nil if Lookout shows the past, which HBase's servers do not know
+	lookups *regions.Pool // nil if Monitor shows the past, which HBase's servers do not know
 	past    *pastViews    // nil without a history
 	end     context.CancelFunc
 	checks  supervisor.Group
@@ -110,25 +110,25 @@ func New(ctx context.Context, o Options) *Site {
 		part := parts.Part(name) // at once: without a prober, the doctor reports that checks are off
 		s.checks.Go(ctx, func() { part.Run(ctx, func(ctx context.Context) { loop(ctx, o) }) })
 	}
-	if !o.Lookout.IsPast() {
-		s.lookups = o.hbaseOptions().LookUp(o.Lookout)
+	if !o.Monitor.IsPast() {
+		s.lookups = o.hbaseOptions().AttachLocators(o.Monitor)
 	}
 	if o.Checks.Server != nil {
 		s.checks.Go(ctx, func() { setPublicity(ctx, o) })
 	}
 	if o.Checks.On {
-		start("prober", func(ctx context.Context, o Options) { o.hbaseOptions().Check(ctx, o.Lookout) })
+		start("prober", func(ctx context.Context, o Options) { o.hbaseOptions().Check(ctx, o.Monitor) })
 		if o.Checks.Server != nil {
 			start("aborts", explainExits)
 		}
 	}
 	if o.Past.Dir == "" {
-		s.Present = newHandler(ctx, o.Lookout, "", nil, o.Log)
+		s.Present = newHandler(ctx, o.Monitor, "", nil, o.Log)
 		s.Handler = withoutPast(s.Present, o.NoPast)
 		return s
 	}
-	s.past = newPastViews(ctx, o.Lookout, o.Past, o.Log)
-	s.Present = newHandler(ctx, o.Lookout, o.Past.Dir, s.past, o.Log)
+	s.past = newPastViews(ctx, o.Monitor, o.Past, o.Log)
+	s.Present = newHandler(ctx, o.Monitor, o.Past.Dir, s.past, o.Log)
 	if !o.Began.IsZero() {
 		s.past.o.MaxBytes = maxPastBytes
 		start("past", func(ctx context.Context, o Options) { s.past.recall(ctx, o.Began) })
@@ -194,8 +194,8 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	defer stop()
 	site := New(running, o)
 	defer site.Close()
-	if !o.Lookout.IsPast() {
-		site.Present.Handle("GET /metrics", ByAudience(o.Lookout, func(view *monitor.Monitor, _ bool) http.Handler {
+	if !o.Monitor.IsPast() {
+		site.Present.Handle("GET /metrics", ByAudience(o.Monitor, func(view *monitor.Monitor, _ bool) http.Handler {
 			metrics := prometheus.NewRegistry()
 			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view)))
 			return admin.MetricsHandler(metrics)
@@ -208,7 +208,7 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	o.Log.Info().Stringer("address", l.Addr()).Msg("serving the dashboard")
 	var looking supervisor.Group
 	looking.Go(running, func() {
-		_ = o.Lookout.Run(running) // it returns only the context's error
+		_ = o.Monitor.Run(running) // it returns only the context's error
 		server.Close()
 	})
 	err := server.Serve(l)
@@ -238,7 +238,7 @@ func (o Options) hbaseOptions() monitor.HBaseOptions {
 	c := o.Checks
 	hbase := monitor.HBaseOptions{RPC: o.HBase, Named: o.Named, Counters: c.Counters, Networks: c.Networks, Log: o.Log}
 	if c.Server != nil {
-		hbase.Member = &monitor.ProbingMember{Board: c.Server.Notes(), Origins: c.origins}
+		hbase.Member = &monitor.ProbingMember{Notes: c.Server.Notes(), Origins: c.origins}
 	}
 	return hbase
 }
@@ -253,7 +253,7 @@ func (c Checks) origins() map[hbasemodel.SessionID]string {
 
 // explainExits asks HBase's masters why region servers have exited, until ctx ends. It needs Checks.Server.
 func explainExits(ctx context.Context, o Options) {
-	l, server, hbase := o.Lookout, o.Checks.Server, o.hbaseOptions()
+	l, server, hbase := o.Monitor, o.Checks.Server, o.hbaseOptions()
 	probe.WatchAborts(ctx, probe.AbortOptions{
 		Model: l.Model(),
 		Record: func(ctx context.Context, exits []hbasemodel.Departure) error {

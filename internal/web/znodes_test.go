@@ -119,7 +119,7 @@ func TestWatchersAreListedInPagesAndRespectACLs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := visitor{New(t.Context(), Options{Lookout: seen, Log: zerolog.Nop()})}
+	v := visitor{New(t.Context(), Options{Monitor: seen, Log: zerolog.Nop()})}
 	defer v.site.Close()
 	one, other := connectJoe(t, server), connectJoe(t, server)
 	id, otherID := hbasemodel.SessionID(one.SessionID()).String(), hbasemodel.SessionID(other.SessionID()).String()

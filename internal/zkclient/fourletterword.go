@@ -14,22 +14,22 @@ func (s *Session) Word(ctx context.Context, word string) (string, error) {
 	if _, err := s.waitForConnection(ctx); err != nil {
 		return "", err
 	}
-	if s.NoWords() {
+	if s.AvoidsFourLetterWords() {
 		return "", errNoFourLetterWords
 	}
 	socket, err := s.hosts.Dial(ctx, s.Server())
 	if err != nil {
 		return "", err
 	}
-	return Ask(ctx, socket, word)
+	return SendFourLetterWord(ctx, socket, word)
 }
 
 // maxAnswerBytes limits the answer to a four-letter word. The watches of a large quorum take several megabytes.
 const maxAnswerBytes = 64 << 20
 
-// Ask sends a four-letter word over socket, reads the whole answer, and closes socket. It ignores an error that
+// SendFourLetterWord sends a four-letter word over socket, reads the whole answer, and closes socket. It ignores an error that
 // follows an answer, because a server may reset the connection instead of closing it.
-func Ask(ctx context.Context, socket net.Conn, word string) (string, error) {
+func SendFourLetterWord(ctx context.Context, socket net.Conn, word string) (string, error) {
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { socket.Close() })()
 	if _, err := io.WriteString(socket, word); err != nil {

@@ -74,9 +74,9 @@ type Watcher interface {
 	Watch(ctx context.Context, path string) (data []byte, stat *zk.Stat, changed <-chan struct{}, err error)
 }
 
-// Look reads and watches a znode as the quorum's leader has it. It syncs first, because the session's server may have
+// SyncAndWatch reads and watches a znode as the quorum's leader has it. It syncs first, because the session's server may have
 // lost contact with the others.
-func Look(ctx context.Context, w Watcher, path string) (Observation, error) {
+func SyncAndWatch(ctx context.Context, w Watcher, path string) (Observation, error) {
 	s := Observation{Asked: time.Now()}
 	err := w.Sync(ctx, path)
 	if err == nil {
@@ -85,32 +85,32 @@ func Look(ctx context.Context, w Watcher, path string) (Observation, error) {
 	return s, err
 }
 
-// Looks is the minimum number of times per session timeout that a held znode is read.
-const Looks = 6
+// ReadsPerTimeout is the minimum number of times per session timeout that a held znode is read.
+const ReadsPerTimeout = 6
 
 // retryDelay is how long to wait after a failed read of a held znode.
 const retryDelay = 100 * time.Millisecond
 
-// Keeper is a session that holds a znode. quorum.Session implements it.
-type Keeper interface {
+// ZnodeHolder is a session that holds a znode. quorum.Session implements it.
+type ZnodeHolder interface {
 	Watcher
 	Timeout() time.Duration
 }
 
-// Keep reads a znode repeatedly: at once, whenever it changes, whenever again receives a value, and at regular
+// WatchWhileHeld reads a znode repeatedly: at once, whenever it changes, whenever again receives a value, and at regular
 // intervals. It yields the result or the error of each read, until ctx ends or the znode that the transaction
 // czxid created is gone.
-func Keep(
-	ctx context.Context, k Keeper, path string, czxid int64, again <-chan struct{},
+func WatchWhileHeld(
+	ctx context.Context, k ZnodeHolder, path string, czxid int64, again <-chan struct{},
 ) iter.Seq2[Observation, error] {
 	return func(yield func(Observation, error) bool) {
 		for {
-			s, err := Look(ctx, k, path)
+			s, err := SyncAndWatch(ctx, k, path)
 			gone := err == nil && (s.Stat == nil || s.Stat.Czxid != czxid)
 			if gone || ctx.Err() != nil || !yield(s, err) {
 				return
 			}
-			next := s.Asked.Add(k.Timeout() / Looks)
+			next := s.Asked.Add(k.Timeout() / ReadsPerTimeout)
 			if err != nil {
 				next = time.Now().Add(retryDelay)
 			}

@@ -41,7 +41,7 @@ func (s *Session) connect() (*connection, error) {
 	search := s.hosts.Search(hosts.Options{
 		HeadStart:   cmp.Or(s.o.HeadStart, proto.HeadStart(h.timeout)),
 		DialTimeout: cmp.Or(s.o.DialTimeout, s.o.CallTimeout),
-		Greet:       h.run,
+		Handshake:   h.run,
 		GiveUp: func(faults hosts.Faults) bool {
 			return !established && access.Final(faults) || s.o.NoReconnect && faults.Conclusive()
 		},

@@ -18,7 +18,7 @@ type adminSource struct{ s *Server }
 
 var _ admin.Source = adminSource{}
 
-func (x adminSource) Trouble() error { return x.s.cfg.Trouble() }
+func (x adminSource) Trouble() error { return x.s.cfg.StorageProblem() }
 
 func (x adminSource) Damage() error { return cmp.Or(x.s.loss.err.get(), x.s.checks.damage.get()) }
 

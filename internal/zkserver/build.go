@@ -71,8 +71,8 @@ func (s *Server) newSessions() *session.Manager {
 		Max:          s.cfg.MaxSessionTimeout,
 		StoreTimeout: s.limits.Request,
 		Log:          s.log,
-		Serving:      func() bool { return s.duties().Ages },
-		Lagging:      func() bool { return !s.duties().Renews },
+		Serving:      func() bool { return s.duties().AgesSessions },
+		Lagging:      func() bool { return !s.duties().RenewsLease },
 		Ended:        func(id znode.SessionID, out *commit.Outcome) { audit.Ended(s.cfg.Audit, id, out) },
 	})
 }
@@ -122,10 +122,10 @@ func (s *Server) newHub(outbox *conn.Outbox) *conn.Hub {
 		Journaled:        c.Journal != nil,
 
 		Audit:           c.Audit,
-		CountsAsMissing: c.Sought,
+		CountsAsMissing: c.CountsAsMissing,
 		Departures:      s.answerInquiry,
 		Disconnected:    s.crashes.Disconnected,
-		Returned:        s.crashes.Returned,
+		Returned:        s.crashes.ResumeFailed,
 		Slow:            s.spans.slow(),
 	})
 }

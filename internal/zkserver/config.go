@@ -118,9 +118,9 @@ type Config struct {
 	// Server. It protects against mistakes, but not against malice, because it does not see the concurrent writes of
 	// other clients. If it panics, the write is allowed.
 	Guard func(conn.Guarded) error
-	// Sought, if set, selects the paths that Traffic.Misses lists when a client reads them and they do not exist. It is
+	// CountsAsMissing, if set, selects the paths that Traffic.Misses lists when a client reads them and they do not exist. It is
 	// called for every such read, so it must return quickly. It must not keep the path.
-	Sought func(znode.Path) bool
+	CountsAsMissing func(znode.Path) bool
 
 	// Noted, if set, selects ephemeral znodes. When one of them is deleted, the server records why, and reports that as
 	// a Departure (TreeSink.Departed). All servers of a store must agree on it. It is called under the replica's lock
@@ -161,9 +161,9 @@ type Config struct {
 	// that are deleted with the sessions that it owns. The caller opens and closes it.
 	Audit *audit.Log
 
-	// Trouble, if set, returns what is wrong with the store, for example that it refuses writes, or nil. Readiness and
+	// StorageProblem, if set, returns what is wrong with the store, for example that it refuses writes, or nil. Readiness and
 	// metrics report it (Server.Admin).
-	Trouble func() error
+	StorageProblem func() error
 	// Warnings, if set, returns what an operator should know about a store that still works, such as a slow disk.
 	// Readiness shows them, but does not fail.
 	Warnings func() []error
@@ -256,11 +256,11 @@ func (c Config) withDefaults() (Config, error) {
 	setDefault(&c.ContainerCheckInterval, time.Minute)
 	setDefault(&c.ContainerMaxPerMinute, 10000)
 	setDefault(&c.MaxClientCnxns, 60)
-	setDefault(&c.KeepDepartures, record.KeepDepartures)
+	setDefault(&c.KeepDepartures, record.DepartureRetention)
 	setDefault(&c.History.Age, 168*time.Hour)
 	setDefault(&c.History.Size, 1e9)
-	if c.Trouble == nil {
-		c.Trouble = func() error { return nil }
+	if c.StorageProblem == nil {
+		c.StorageProblem = func() error { return nil }
 	}
 	if c.Flush == nil {
 		c.Flush = func() time.Duration { return 0 }

@@ -18,7 +18,7 @@ func (s *Server) newCrashDetector() *crash.Detector {
 		Part:       s.observers.crashes,
 		Replica:    s.replica,
 		Sessions:   s.sessions,
-		Board:      s.notes,
+		Notes:      s.notes,
 		Store:      s.store,
 		Server:     s.cfg.ID,
 		Port:       s.cfg.ProcessPort,

@@ -114,7 +114,7 @@ func (s *Server) watchFormer() {
 		return
 	}
 	s.every(formerCheckInterval, func() {
-		running := s.cfg.FormerRunning(s.ctx, s.replica.Former())
+		running := s.cfg.FormerRunning(s.ctx, s.replica.FormerEnsemble())
 		s.listeners.mu.Lock()
 		before := s.formerRunning
 		s.formerRunning = running

@@ -33,7 +33,7 @@ func newObservers(s *supervisor.Supervisor) observers {
 // supervise returns c with callbacks that do not panic: a guard that panics allows the write, and a filter that panics
 // selects nothing.
 func (o observers) supervise(c Config) Config {
-	c.Noted, c.Sought = o.filter(c.Noted), o.filter(c.Sought)
+	c.Noted, c.CountsAsMissing = o.filter(c.Noted), o.filter(c.CountsAsMissing)
 	if guard := c.Guard; guard != nil {
 		c.Guard = func(g conn.Guarded) (err error) {
 			o.guard.Try(func() { err = guard(g) })

@@ -43,7 +43,7 @@ type Server struct {
 
 	// The store, from the outermost wrapper to the innermost.
 	store     *retiringStore
-	notes     *notes.Board
+	notes     *notes.Cache
 	checksums *checksum.Store
 
 	// The components that serve requests. Each is safe for concurrent use.
@@ -63,7 +63,7 @@ type Server struct {
 	loss   lossState
 	// confirmed is a time up to which the replica is known to have all changes of the store. Successful probes and
 	// clients' writes advance it. It never moves back.
-	confirmed timeouts.Mark
+	confirmed timeouts.Watermark
 
 	// What observes the tree and its clients.
 	observers  observers

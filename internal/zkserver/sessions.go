@@ -70,7 +70,7 @@ func (s *Server) Sessions() []Session {
 		}
 	})
 	watches := s.watches.CountBySession()
-	unseen, silent, machines := s.crashes.Unseen(), s.crashes.Silent(), s.crashes.Machines()
+	unseen, silent, machines := s.crashes.Undetectable(), s.crashes.Silent(), s.crashes.Machines()
 	now := time.Now()
 	for i := range all {
 		x := &all[i]

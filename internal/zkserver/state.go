@@ -71,17 +71,17 @@ func (s *Server) step(e serving.Event) {
 
 // applyDuties suspends or resumes the components as d requires. It is idempotent.
 func (s *Server) applyDuties(d serving.Duties) {
-	if d.Relays {
+	if d.AcceptsForwardedWrites {
 		s.relay.Resume()
 	} else {
 		s.relay.Suspend()
 	}
-	if d.Admits {
+	if d.AdmitsClients {
 		s.hub.Resume()
 	} else {
 		s.hub.Suspend()
 	}
-	s.sessions.StandAside(d.Sheds)
+	s.sessions.SetSteppedAside(d.ShedsClients)
 }
 
 func (s *Server) logStep(old, next serving.State, f serving.Facts) {

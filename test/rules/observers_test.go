@@ -19,7 +19,7 @@ var reviewed = map[string]int{
 	// These use supervisor.Catch, and pass the panic on to the caller.
 	"catalog/catalog.go": 1, "locate/locator.go": 1, "hbaserpc/client.go": 2,
 	// These only set a deadline, or close or forget something.
-	"hbaserpc/authenticate.go": 1, "internal/zkserver/crash/line.go": 1, "internal/zkserver/crash/pulse.go": 1,
+	"hbaserpc/authenticate.go": 1, "internal/zkserver/crash/idleconn.go": 1, "internal/zkserver/crash/keepalive.go": 1,
 	"internal/web/past.go": 3, "internal/monitor/monitor.go": 1, "internal/web/dashboard/crowd.go": 1,
 	"internal/hbaseclient/webui.go": 1,
 	// Only programs that play an HBase server run this.

@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// Memory is how long a delay counts.
-	Memory = 4 * Silence
+	// DelayWindow is how long a delay counts.
+	DelayWindow = 4 * Silence
 	// sampleInterval is the longest time between two measurements. Each measurement also represents that time.
 	sampleInterval = time.Second
 )
 
-// Delays measures how much of the last Memory something has been slow. The zero value is ready for use.
+// Delays measures how much of the last DelayWindow something has been slow. The zero value is ready for use.
 type Delays struct {
 	mu    sync.Mutex
 	spans []span // in order, and without overlaps
@@ -31,7 +31,7 @@ func (d *Delays) Observe(took time.Duration) {
 	defer d.mu.Unlock()
 	now := time.Now()
 	next := span{now.Add(-min(took+sampleInterval, Silence/2)), now}
-	d.spans = slices.DeleteFunc(d.spans, func(s span) bool { return now.Sub(s.to) > Memory })
+	d.spans = slices.DeleteFunc(d.spans, func(s span) bool { return now.Sub(s.to) > DelayWindow })
 	if i := slices.IndexFunc(d.spans, func(s span) bool { return !s.to.Before(next.from) }); i >= 0 {
 		if d.spans[i].from.Before(next.from) {
 			next.from = d.spans[i].from
@@ -47,7 +47,7 @@ func (d *Delays) Total() (total time.Duration) {
 	defer d.mu.Unlock()
 	now := time.Now()
 	for _, s := range d.spans {
-		total += min(now.Sub(s.from), Memory) - min(now.Sub(s.to), Memory)
+		total += min(now.Sub(s.from), DelayWindow) - min(now.Sub(s.to), DelayWindow)
 	}
 	return total
 }

@@ -71,31 +71,31 @@ func (l Limits) Slack(flush time.Duration) time.Duration {
 //	Slow < Election        a slow leader hands over before it loses its followers
 //	HungFlush < Silence    a hung disk is reported before the member's clients are gone
 //	Stuck + 2 s < Silence  a hung disk has no Slack by then, although it is sampled and polled once a second
-//	2 × Answer < Evidence  evidence outlasts two rounds that wait for a dead machine
+//	2 × ResponseTimeout < ResponseTTL  evidence outlasts two rounds that wait for a dead machine
 //
 // A member that has waited for Election cannot lead, and one that has waited for Silence hangs.
 const (
-	// Hesitant is the flush time above which a check of the disk warns.
-	Hesitant = 50 * time.Millisecond
+	// WarnFlush is the flush time above which a check of the disk warns.
+	WarnFlush = 50 * time.Millisecond
 	// Slow is the shortest wait that counts as a delay. A healthy disk or store takes milliseconds.
 	Slow = 250 * time.Millisecond
 	// HungFlush is how long a single flush may take before the disk counts as hung.
 	HungFlush = 3 * time.Second
-	// Stuck is the flush time from which a disk gets no Slack, with the default tick.
-	Stuck = Silence * 3 / 4
-	// Answer is how long another member may take to respond, and Evidence is how long its response stays valid.
-	Answer   = 2 * time.Second
-	Evidence = 8 * time.Second
+	// StuckFlush is the flush time from which a disk gets no Slack, with the default tick.
+	StuckFlush = Silence * 3 / 4
+	// ResponseTimeout is how long another member may take to respond, and ResponseTTL is how long its response stays valid.
+	ResponseTimeout = 2 * time.Second
+	ResponseTTL     = 8 * time.Second
 
 	// A database counts as locked if a read has waited CommitFlushes times as long as a flush takes.
 	CommitFlushes = 8
 	// A slow disk gets a Slack of slackFlushes times its flush time. A linearizable read of a busy etcd takes up to ten
 	// flushes.
 	slackFlushes = 5
-	// A member hands its work to another one that is faster by the factor Clearly. It stays aside while the other one
-	// is faster by the factor Still, so that one more wait elsewhere does not bring it back.
-	Clearly, Still = 4, 2
-	// A read of an external etcd is late if it takes longer than a majority's reads, multiplied by the factor Late,
+	// A member hands its work to another one that is faster by the factor ClearFactor. It stays aside while the other one
+	// is faster by the factor StayAsideFactor, so that one more wait elsewhere does not bring it back.
+	ClearFactor, StayAsideFactor = 4, 2
+	// A read of an external etcd is late if it takes longer than a majority's reads, multiplied by the factor LateFactor,
 	// plus Slow.
-	Late = 3
+	LateFactor = 3
 )

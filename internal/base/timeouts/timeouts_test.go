@@ -37,8 +37,8 @@ func TestThresholdsSatisfyTheirInequalities(t *testing.T) {
 	for inequality, holds := range map[string]bool{
 		"Slow < Election":       Slow < Election,
 		"HungFlush < Silence":   HungFlush < Silence,
-		"Stuck + 2 s < Silence": Stuck+2*time.Second < Silence,
-		"2 × Answer < Evidence": 2*Answer < Evidence,
+		"Stuck + 2 s < Silence": StuckFlush+2*time.Second < Silence,
+		"2 × Answer < Evidence": 2*ResponseTimeout < ResponseTTL,
 	} {
 		if !holds {
 			t.Errorf("%s is false; want it to hold", inequality)
@@ -90,7 +90,7 @@ func TestHedgeReturnsTheFirstResponse(t *testing.T) {
 
 func TestMarkOnlyMovesForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var m Mark
+		var m Watermark
 		began := time.Now()
 		time.AfterFunc(time.Second, func() { m.Advance(began.Add(-1)) })
 		time.AfterFunc(2*time.Second, func() { m.Advance(began) })
@@ -108,8 +108,8 @@ func TestMarkOnlyMovesForward(t *testing.T) {
 func TestOnlyASlowDiskThatWorksGetsSlack(t *testing.T) {
 	const s = time.Second
 	for flush, want := range map[time.Duration]time.Duration{
-		0: 0, Slow - 1: 0, s: 5 * s, 3 * s: 15 * s, Stuck - 1: 20 * s,
-		Stuck: 0, Silence - sampleInterval: 0, time.Hour: 0,
+		0: 0, Slow - 1: 0, s: 5 * s, 3 * s: 15 * s, StuckFlush - 1: 20 * s,
+		StuckFlush: 0, Silence - sampleInterval: 0, time.Hour: 0,
 	} {
 		if got := ForTick(Tick).Slack(flush); got != want {
 			t.Errorf("Slack(%v) = %v; want %v", flush, got, want)
@@ -128,9 +128,9 @@ func TestDelaysCountRecentSlowTimeOnce(t *testing.T) {
 		"many waits in one stall": {20, 8 * s, 0, 0, Silence / 2},
 		"two stalls":              {2, 13 * s, 25 * s, 0, Silence},
 		"always slow":             {9, s, s, 0, Silence},
-		"slow for an hour":        {3600, s, s, 0, Memory},
-		"nearly forgotten":        {9, s, s, Memory - s, s},
-		"forgotten":               {9, s, s, Memory, 0},
+		"slow for an hour":        {3600, s, s, 0, DelayWindow},
+		"nearly forgotten":        {9, s, s, DelayWindow - s, s},
+		"forgotten":               {9, s, s, DelayWindow, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var d Delays

@@ -57,16 +57,16 @@ func Hedge[T any](
 	return value, err
 }
 
-// Mark is a watermark: a time up to which something is known to hold. It only moves forward, and takes no lock. The
+// Watermark is a watermark: a time up to which something is known to hold. It only moves forward, and takes no lock. The
 // zero value covers no time.
-type Mark struct{ at atomic.Pointer[position] }
+type Watermark struct{ at atomic.Pointer[position] }
 
 type position struct {
 	time  time.Time
-	moved chan struct{} // closed when the Mark has left this position
+	moved chan struct{} // closed when the Watermark has left this position
 }
 
-func (m *Mark) position() *position {
+func (m *Watermark) position() *position {
 	if m.at.Load() == nil {
 		m.at.CompareAndSwap(nil, &position{moved: make(chan struct{})})
 	}
@@ -74,7 +74,7 @@ func (m *Mark) position() *position {
 }
 
 // Advance moves the mark to t, unless it covers t already.
-func (m *Mark) Advance(t time.Time) {
+func (m *Watermark) Advance(t time.Time) {
 	for p := m.position(); t.After(p.time); p = m.position() {
 		swapped := m.at.CompareAndSwap(p, &position{t, make(chan struct{})})
 		if swapped {
@@ -84,13 +84,13 @@ func (m *Mark) Advance(t time.Time) {
 }
 
 // Time returns the mark.
-func (m *Mark) Time() time.Time { return m.position().time }
+func (m *Watermark) Time() time.Time { return m.position().time }
 
 // Covers reports whether the mark has reached t. It is cheap enough for every request.
-func (m *Mark) Covers(t time.Time) bool { return !t.After(m.Time()) }
+func (m *Watermark) Covers(t time.Time) bool { return !t.After(m.Time()) }
 
 // Await waits until the mark covers t, or ctx ends.
-func (m *Mark) Await(ctx context.Context, t time.Time) error {
+func (m *Watermark) Await(ctx context.Context, t time.Time) error {
 	for p := m.position(); t.After(p.time); p = m.position() {
 		select {
 		case <-p.moved:

@@ -48,8 +48,8 @@ func Foreign(self *Handshake, others []Reply) string {
 	return ""
 }
 
-// Leaderless returns the reason why a member with data has no leader, and whether too many members are missing.
-func Leaderless(self *Handshake, others []Reply) (reason string, noMajority bool) {
+// WhyLeaderless returns the reason why a member with data has no leader, and whether too many members are missing.
+func WhyLeaderless(self *Handshake, others []Reply) (reason string, noMajority bool) {
 	if foreign := Foreign(self, others); foreign != "" {
 		return foreign, false
 	}

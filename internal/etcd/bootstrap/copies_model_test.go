@@ -46,7 +46,7 @@ type host struct {
 
 // decisions are those of package bootstrap, or planted bugs.
 type decisions struct {
-	evaluate func(*Handshake, []Reply) Standing
+	evaluate func(*Handshake, []Reply) DataState
 	turn     func(*Handshake, []Reply) string
 	mayTalk  func(a, b *Handshake) bool
 	strayed  func(*Handshake, Among) string
@@ -208,7 +208,7 @@ func (s *site) step(i int) {
 	self := s.handshake(i)
 	switch others := s.probe(self); {
 	case h.retired != nil:
-		if Replaceable(self, others, *h.retired) == "" {
+		if WhyNotReplaceable(self, others, *h.retired) == "" {
 			if h.disk = (disk{}); !h.old && !s.works(h) {
 				s.violation = "data is set aside while nobody serves"
 			}
@@ -243,11 +243,11 @@ func (s *site) mayRun(h *host, self *Handshake, others []Reply) bool {
 		s.violation = "a hung member is a witness"
 	}
 	const maxWaits = 40
-	if state == (Standing{}) && s.turn(self, others) != "" && h.waited < maxWaits {
+	if state == (DataState{}) && s.turn(self, others) != "" && h.waited < maxWaits {
 		h.waited++
 		return false
 	}
-	return state == Standing{}
+	return state == DataState{}
 }
 
 func (s *site) lacks(leader, h *host) bool {
@@ -291,7 +291,7 @@ func (s *site) serve(h *host, self *Handshake) {
 		s.commit(l, func(e *entry) {
 			e.past = *DecodePast(self.Past.Next(Generation{ID: fmt.Sprint(e.id)}), int64(len(l.log)+1), 0)
 		})
-	case !self.Seated() && self.memberAt(self.Own()) == nil:
+	case !self.AtRecordedAddress() && self.memberAt(self.Own()) == nil:
 		s.commit(l, func(e *entry) {
 			e.members[slices.IndexFunc(e.members,
 				func(m Member) bool { return m.ID == h.id })].URLs = []string{self.URL}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var actualDecisions = decisions{evaluate: Judge, turn: Turn, mayTalk: MayTalk, strayed: Strayed}
+var actualDecisions = decisions{evaluate: Evaluate, turn: StartOrder, mayTalk: MayExchangeRaft, strayed: ListMismatch}
 
 // tryCopies returns the first promise that a run of the model breaks, or "".
 func tryCopies(d decisions, seeds uint64) string {
@@ -97,7 +97,7 @@ func recovers(s *site) string {
 				return false
 			}
 		}
-		return x.Quorum != "" && x.Seated() && y.Seated() && x.knowsAddressOf(y) && y.knowsAddressOf(x) &&
+		return x.Quorum != "" && x.AtRecordedAddress() && y.AtRecordedAddress() && x.knowsAddressOf(y) && y.knowsAddressOf(x) &&
 			s.hosts[a].within(s.hosts[b].disk)
 	}
 	expected := usable(0, 1) || usable(1, 0) || usable(0, 2) || usable(2, 0) || usable(1, 2) || usable(2, 1)
@@ -199,10 +199,10 @@ func TestModelOfCopiesFindsPlantedBugs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the model many times")
 	}
-	evaluating := func(change func(self *Handshake, others []Reply, s *Standing)) func(*decisions) {
+	evaluating := func(change func(self *Handshake, others []Reply, s *DataState)) func(*decisions) {
 		return func(d *decisions) {
-			d.evaluate = func(self *Handshake, others []Reply) Standing {
-				s := Judge(self, others)
+			d.evaluate = func(self *Handshake, others []Reply) DataState {
+				s := Evaluate(self, others)
 				change(self, others, &s)
 				return s
 			}
@@ -214,30 +214,30 @@ func TestModelOfCopiesFindsPlantedBugs(t *testing.T) {
 		"the newest data is lost": func(d *decisions) { d.turn = func(*Handshake, []Reply) string { return "" } },
 		"a running member is outvoted": func(d *decisions) {
 			d.turn = func(self *Handshake, others []Reply) string {
-				if reason := Turn(self, others); Needed(self, others) || strings.Contains(reason, "older data") {
+				if reason := StartOrder(self, others); DataNeeded(self, others) || strings.Contains(reason, "older data") {
 					return reason
 				}
 				return ""
 			}
 		},
-		"two trees are served": evaluating(func(self *Handshake, others []Reply, s *Standing) {
-			*s = Judge(self, filter(others, func(r Reply) bool { return r.Handshake == nil || r.ID != self.ID }))
+		"two trees are served": evaluating(func(self *Handshake, others []Reply, s *DataState) {
+			*s = Evaluate(self, filter(others, func(r Reply) bool { return r.Handshake == nil || r.ID != self.ID }))
 		}),
-		"a hung member is a witness": evaluating(func(self *Handshake, others []Reply, s *Standing) {
+		"a hung member is a witness": evaluating(func(self *Handshake, others []Reply, s *DataState) {
 			for _, r := range filter(others, hangs) {
 				r.Flush, r.Locked = 0, 0
 			}
-			*s = Judge(self, others)
+			*s = Evaluate(self, others)
 		}),
-		"does not wait for a member that hangs": evaluating(func(self *Handshake, others []Reply, s *Standing) {
-			*s = Judge(self, filter(others, func(r Reply) bool { return !hangs(r) }))
+		"does not wait for a member that hangs": evaluating(func(self *Handshake, others []Reply, s *DataState) {
+			*s = Evaluate(self, filter(others, func(r Reply) bool { return !hangs(r) }))
 		}),
-		"goes unreported": evaluating(func(_ *Handshake, _ []Reply, s *Standing) {
+		"goes unreported": evaluating(func(_ *Handshake, _ []Reply, s *DataState) {
 			if s.Retire != nil {
 				s.Retire = &Retirement{Reason: s.Retire.Reason, Removed: s.Retire.Removed}
 			}
 		}),
-		"does not come back": evaluating(func(_ *Handshake, _ []Reply, s *Standing) {
+		"does not come back": evaluating(func(_ *Handshake, _ []Reply, s *DataState) {
 			if s.Retire != nil && strings.Contains(s.Retire.Reason, "back in time") {
 				s.Retire = nil
 			}
@@ -302,9 +302,9 @@ func TestOnlyOneGivesWay(t *testing.T) {
 			two[i].Past = root.after(fmt.Sprint(i))
 			change(two[i], i)
 		}
-		first := Judge(two[0], []Reply{{Address: addresses[1], Handshake: two[1]}})
-		second := Judge(two[1], []Reply{{Address: addresses[0], Handshake: two[0]}})
-		if first != (Standing{}) || second.Retire == nil || second.Retire.Lost == nil {
+		first := Evaluate(two[0], []Reply{{Address: addresses[1], Handshake: two[1]}})
+		second := Evaluate(two[1], []Reply{{Address: addresses[0], Handshake: two[0]}})
+		if first != (DataState{}) || second.Retire == nil || second.Retire.Lost == nil {
 			t.Errorf("%s: got %+v and %+v; want only the second to retire, with a loss", name, first, second)
 		}
 	}
@@ -330,10 +330,10 @@ func TestThirdServerWaitsForClones(t *testing.T) {
 	learner.Members[0].Learner = true
 	for name, self := range map[string]*Handshake{"learner": learner, "restarted voter": restarted} {
 		self.Past = b.Past
-		if got := Judge(self, replies(b, c)); got.Retire != nil {
+		if got := Evaluate(self, replies(b, c)); got.Retire != nil {
 			t.Errorf("b's %s retires because %s; want it to stay while b serves", name, got.Retire.Reason)
 		}
-		if got := Judge(self, replies(server(1, ""), c)); got.Retire == nil {
+		if got := Evaluate(self, replies(server(1, ""), c)); got.Retire == nil {
 			t.Errorf("b's %s stays; want it to retire after b has given way", name)
 		}
 	}
@@ -397,11 +397,11 @@ func TestSurvivorMeetsFormerMembers(t *testing.T) {
 	} {
 		survivor, former := server(0, "q", 0), server(1, "q", 0, 1, 2).with(serves)
 		survivor.Removed, survivor.Past, former.Past = addresses[1:], c.survivor, c.former
-		got := Judge(survivor, []Reply{{Address: addresses[1], Handshake: former}})
+		got := Evaluate(survivor, []Reply{{Address: addresses[1], Handshake: former}})
 		if got.Wait != "" || (got.Retire != nil) != c.givesUp {
 			t.Errorf("%s: the survivor got %+v; want it to give up: %t", name, got, c.givesUp)
 		}
-		why := Judge(former, []Reply{{Address: addresses[0], Handshake: survivor.with(serves)}}).Retire
+		why := Evaluate(former, []Reply{{Address: addresses[0], Handshake: survivor.with(serves)}}).Retire
 		if why == nil || (why.Lost != nil) != c.loses {
 			t.Errorf("%s: the former member got %+v; want it to retire, with a loss: %t", name, why, c.loses)
 		}

@@ -55,7 +55,7 @@ func TestEmptyServerReportsWhyItWaits(t *testing.T) {
 
 func TestMemberReportsWhyItDoesNotServe(t *testing.T) {
 	whole := func(i int) *Handshake { return server(i, "q", 0, 1, 2) }
-	replaceable := func(self *Handshake, others []Reply) string { return Replaceable(self, others, Retirement{}) }
+	replaceable := func(self *Handshake, others []Reply) string { return WhyNotReplaceable(self, others, Retirement{}) }
 	renumbered := func(g *Handshake) {
 		for i := range g.Members {
 			g.Members[i].URLs = []string{"https://old:1"}
@@ -92,7 +92,7 @@ func TestLearnerDoesNotProveThatTheQuorumServes(t *testing.T) {
 	}
 	self := server(0, "q", 0, 1, 2)
 	learner.Removed = []string{self.ID}
-	if got := Judge(self, replies(learner, nil)); got.Retire != nil {
+	if got := Evaluate(self, replies(learner, nil)); got.Retire != nil {
 		t.Errorf("a member gives up its data because %s; want it to wait for a voter", got.Retire.Reason)
 	}
 }
@@ -100,14 +100,14 @@ func TestLearnerDoesNotProveThatTheQuorumServes(t *testing.T) {
 func TestStartingMemberCountsBeforeItMissesAMajority(t *testing.T) {
 	self, b := server(0, "q", 0, 1, 2), server(1, "q", 0, 1, 2)
 	for other, want := range map[*Handshake]bool{b: false, nil: true} {
-		if got, noMajority := Leaderless(self, replies(other, nil)); noMajority != want {
+		if got, noMajority := WhyLeaderless(self, replies(other, nil)); noMajority != want {
 			t.Errorf("got %q; want a lost majority only if two of three are missing", got)
 		}
 	}
 }
 
 func whyLeaderless(self *Handshake, others []Reply) string {
-	reason, _ := Leaderless(self, others)
+	reason, _ := WhyLeaderless(self, others)
 	return reason
 }
 
@@ -120,9 +120,9 @@ func TestOthersWaitForHungMembers(t *testing.T) {
 	survivor := server(0, "q", 0).with(func(g *Handshake) { g.Removed = addresses[1:3] })
 	copied := server(0, "q", 0, 1, 2).with(func(g *Handshake) { g.ID = addresses[1] })
 	for name, c := range map[string]struct{ got, want string }{
-		"a survivor":      {Judge(survivor, both).Wait, "stop hquorum on b and c"},
-		"a copy":          {Judge(copied, both).Wait, "the member at b:1, which hangs"},
-		"retired data":    {Replaceable(self, both, Retirement{}), "but b hangs, and c hangs"},
+		"a survivor":      {Evaluate(survivor, both).Wait, "stop hquorum on b and c"},
+		"a copy":          {Evaluate(copied, both).Wait, "the member at b:1, which hangs"},
+		"retired data":    {WhyNotReplaceable(self, both, Retirement{}), "but b hangs, and c hangs"},
 		"an empty server": {ForEmpty(server(0, ""), both).Reason, "check the disk of b and c"},
 		"a third member":  {whyLeaderless(self, both), "but b hangs, and c hangs; check the disk"},
 	} {
@@ -130,7 +130,7 @@ func TestOthersWaitForHungMembers(t *testing.T) {
 			t.Errorf("%s says %q; want it to wait, and to say %q", name, c.got, c.want)
 		}
 	}
-	if Needed(self, both) {
+	if DataNeeded(self, both) {
 		t.Error("data that raft has refused is needed beside hung members; want it to stay retired")
 	}
 }
@@ -144,7 +144,7 @@ func trio(a, b string) *Handshake {
 }
 
 func TestNoOtherMemberOpensThePort(t *testing.T) {
-	if trio("https", "http").TakesPlain() || !trio("http", "https").TakesPlain() {
+	if trio("https", "http").AcceptsPlain() || !trio("http", "https").AcceptsPlain() {
 		t.Error("TakesPlain goes by another member's URL; want it to go by the server's own")
 	}
 }
@@ -180,7 +180,7 @@ func TestLeadershipAndQuorumFlushNeedAnAgreeingMajority(t *testing.T) {
 		"the leader is locked":  {[]Reply{reply("a", "b", s), locked, reply("c", "b", s)}, false, 0},
 	} {
 		self, others := c.all[0].Handshake, c.all[1:]
-		if got, flush := self.Unopposed(others), self.QuorumFlush(others); got != c.unopposed || flush != c.flush {
+		if got, flush := self.LeaderConfirmed(others), self.QuorumFlush(others); got != c.unopposed || flush != c.flush {
 			t.Errorf("%s: Unopposed() = %t, and QuorumFlush() = %v; want %t and %v",
 				name, got, flush, c.unopposed, c.flush)
 		}

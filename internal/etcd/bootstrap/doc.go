@@ -6,7 +6,7 @@
 // The package's tests explore those orders.
 //
 // A server with data must also prove that the data belongs to the quorum: that its member list names that quorum
-// (Strayed), that it is the only server with its ID, and that its past is the quorum's (Judge). See
+// (ListMismatch), that it is the only server with its ID, and that its past is the quorum's (Evaluate). See
 // docs/adr/0023-data-must-belong-to-its-quorum.md.
 //
 // The caller must act on a Step only after it has probed the others again and got an equal Step. A quorum's identity is

@@ -14,10 +14,10 @@ type Action int
 
 // The actions.
 const (
-	Wait  Action = iota // probe the others again later
-	Found               // bootstrap a new quorum
-	Ask                 // ask Step.From for admission
-	Join                // join as the member that Step.From knows at this server's address
+	Wait      Action = iota // probe the others again later
+	Bootstrap               // bootstrap a new quorum
+	Ask                     // ask Step.From for admission
+	Join                    // join as the member that Step.From knows at this server's address
 )
 
 // Step is the decision of an empty server.
@@ -26,8 +26,8 @@ type Step struct {
 	From   Reply
 	// Reason explains to the operator why the server waits, and what to do.
 	Reason string
-	// Patience is how long the decision must stay the same before the server acts on it.
-	Patience time.Duration
+	// StableFor is how long the decision must stay the same before the server acts on it.
+	StableFor time.Duration
 	// emptyIDs lists the IDs of the empty servers on which a decision to bootstrap is based. If they are the same in
 	// two rounds of probes, all these servers were empty at the same moment.
 	emptyIDs string
@@ -92,7 +92,7 @@ func bootstrapWithAll(self *Handshake, others []Reply) Step {
 	if len(others) == 0 {
 		stableFor = listenTimeout
 	}
-	return Step{Action: Found, Patience: stableFor, emptyIDs: strings.Join(ids, ",")}
+	return Step{Action: Bootstrap, StableFor: stableFor, emptyIDs: strings.Join(ids, ",")}
 }
 
 func (r Reply) isEmptyPeerOf(self *Handshake) bool {

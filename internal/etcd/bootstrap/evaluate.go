@@ -23,8 +23,8 @@ type Retirement struct {
 // Removal is the Retirement of a member that was removed.
 var Removal = Retirement{Reason: "this member was removed from its cluster", Removed: true}
 
-// Standing is the decision on whether a member's data belongs to the quorum. The zero value means that it does.
-type Standing struct {
+// DataState is the decision on whether a member's data belongs to the quorum. The zero value means that it does.
+type DataState struct {
 	// Wait is the reason why the member's etcd must not run for now.
 	Wait string
 	// Retire is set if a server that serves has shown that the data does not belong.
@@ -43,18 +43,18 @@ func sameQuorum(self *Handshake, others []Reply) (all []Reply) {
 	return all
 }
 
-// Judge decides whether a member's data belongs to the quorum. Only a server that serves can make the member retire its
+// Evaluate decides whether a member's data belongs to the quorum. Only a server that serves can make the member retire its
 // data. If the member serves too, one rule decides for both of them, so that they never both yield.
-func Judge(self *Handshake, others []Reply) Standing {
+func Evaluate(self *Handshake, others []Reply) DataState {
 	all := sameQuorum(self, others)
 	return cmp.Or(evaluateRemoval(self, all), evaluateSurvivor(self, all), evaluateClones(self, all),
 		evaluateAddress(self, all),
 		evaluatePast(self, all))
 }
 
-func retire(self *Handshake, by Reply, why Retirement) Standing {
+func retire(self *Handshake, by Reply, why Retirement) DataState {
 	why.Lost = self.Past.lostTo(by.Past, self.Written)
-	return Standing{Retire: &why}
+	return DataState{Retire: &why}
 }
 
 // servingVoters returns the other voters that serve, and do not hang.
@@ -71,7 +71,7 @@ func hasServingClone(r Reply, servers []Reply) bool {
 }
 
 // evaluateRemoval checks whether the member has been removed.
-func evaluateRemoval(self *Handshake, members []Reply) Standing {
+func evaluateRemoval(self *Handshake, members []Reply) DataState {
 	for _, r := range members {
 		mutual := slices.Contains(self.Removed, r.ID) // both have run `member survive`
 		switch {
@@ -82,12 +82,12 @@ func evaluateRemoval(self *Handshake, members []Reply) Standing {
 			if why.Lost != nil {
 				why.Reason += " by `member survive`, and may have the only copy of writes that " + r.label() + " lacks"
 			}
-			return Standing{Retire: &why}
+			return DataState{Retire: &why}
 		case !self.Serves && !slices.ContainsFunc(members, isServing):
-			return Standing{Wait: r.label() + " says that this member was removed: start the other members"}
+			return DataState{Wait: r.label() + " says that this member was removed: start the other members"}
 		}
 	}
-	return Standing{}
+	return DataState{}
 }
 
 // lostByRemoval returns the writes of a removed member that its quorum lacks after `member survive`, or nil. That
@@ -106,76 +106,76 @@ func lostByRemoval(self, quorum *Handshake) *Loss {
 // survivor only waited, it would take over the next time that they are silent. A survivor that has served has its own
 // generation, and the former members yield to it. While a former member hangs, neither case is proved, and the operator
 // must decide.
-func evaluateSurvivor(self *Handshake, members []Reply) Standing {
+func evaluateSurvivor(self *Handshake, members []Reply) DataState {
 	if self.Serves || self.Voters() != 1 {
-		return Standing{}
+		return DataState{}
 	}
 	former := filter(members, func(r Reply) bool {
 		return slices.Contains(self.Removed, r.ID) && len(self.Past.missingFrom(r.Past)) == 0
 	})
 	if serving := servingVoters(self, former); len(serving) > 0 {
-		return Standing{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
+		return DataState{Retire: &Retirement{Reason: "this member has run `member survive`, but gave up when it " +
 			"found that " + serving[0].label() + " still serves without it"}}
 	}
 	if hung := filter(former, hangs); len(hung) > 0 {
-		return Standing{Wait: fmt.Sprintf("this member has run `member survive`, but %s: stop hquorum on %s, or "+
+		return DataState{Wait: fmt.Sprintf("this member has run `member survive`, but %s: stop hquorum on %s, or "+
 			"switch the power off there. This member then serves", describe(hung), names(hung))}
 	}
-	return Standing{}
+	return DataState{}
 }
 
 // evaluateClones checks whether the server is the only one with its ID. A member at its own address may start beside a
 // copy that is starting, unless it is the only voter: both would then serve before their next round of probes.
-func evaluateClones(self *Handshake, members []Reply) Standing {
+func evaluateClones(self *Handshake, members []Reply) DataState {
 	for _, clone := range filter(members, func(r Reply) bool { return r.ID == self.ID }) {
 		copied := "this server's data is a copy of that of the member at " + clone.Address
 		switch first := precedes(clone.Handshake, self, servingVoters(self, members)); {
 		case first && clone.Hangs():
-			return Standing{Wait: copied + ", which hangs: stop one of the two"}
+			return DataState{Wait: copied + ", which hangs: stop one of the two"}
 		case first && clone.Serves:
 			return retire(self, clone, Retirement{Reason: copied})
-		case first, clone.Runs && !self.Serves && (!self.Seated() || self.Voters() == 1):
-			return Standing{Wait: copied + ", which starts first"}
+		case first, clone.Runs && !self.Serves && (!self.AtRecordedAddress() || self.Voters() == 1):
+			return DataState{Wait: copied + ", which starts first"}
 		}
 	}
-	return Standing{}
+	return DataState{}
 }
 
 // evaluateAddress checks whether the member may run at its current address.
-func evaluateAddress(self *Handshake, members []Reply) Standing {
+func evaluateAddress(self *Handshake, members []Reply) DataState {
 	const copied = "this server's data is a copy of another member's, and its address belongs to "
 	knowing := filter(servingVoters(self, members), func(r Reply) bool { return r.hasMember(self.ID) })
 	for _, r := range knowing {
 		switch owner := r.memberAt(self.Own()); {
 		case self.Serves, r.knowsAddressOf(self):
-		case self.Seated() && r.revision() > self.revision():
+		case self.AtRecordedAddress() && r.revision() > self.revision():
 			return retire(self, r, Retirement{Reason: "this member has moved away, and this is its former data"})
-		case !self.Seated() && owner != nil:
+		case !self.AtRecordedAddress() && owner != nil:
 			return retire(self, r, Retirement{Reason: copied + owner.Name})
 		}
 	}
 	if owner := self.memberAt(self.Own()); owner != nil && owner.ID != self.ID && len(knowing) == 0 && !self.Serves {
-		return Standing{Wait: copied + owner.Name + ": start the other members"}
+		return DataState{Wait: copied + owner.Name + ": start the other members"}
 	}
-	return Standing{}
+	return DataState{}
 }
 
 // evaluatePast checks whether the member's past is the quorum's. After `member survive`, the former members do not
 // count as the quorum.
-func evaluatePast(self *Handshake, members []Reply) Standing {
+func evaluatePast(self *Handshake, members []Reply) DataState {
 	forked := filter(servingVoters(self, members), func(r Reply) bool {
 		return self.Past.Forks(r.Past) && !hasServingClone(r, members) &&
 			(self.hasMember(r.ID) || !self.Serves && self.Voters() > 1)
 	})
 	if len(forked) == 0 || self.Serves && 2*len(forked) <= self.Voters() {
-		return Standing{}
+		return DataState{}
 	}
 	return retire(self, forked[0], Retirement{Reason: "the quorum has gone back in time, " +
 		"and lacks this member's writes"})
 }
 
-// Seated reports whether the server is at the address that its own data has for it.
-func (g *Handshake) Seated() bool { return g.knowsAddressOf(g) }
+// AtRecordedAddress reports whether the server is at the address that its own data has for it.
+func (g *Handshake) AtRecordedAddress() bool { return g.knowsAddressOf(g) }
 
 // knowsAddressOf reports whether g's membership has the server other at the address that other regards as its own.
 func (g *Handshake) knowsAddressOf(other *Handshake) bool {
@@ -195,7 +195,7 @@ func (g *Handshake) revision() int64 {
 func precedes(a, b *Handshake, voters []Reply) bool {
 	claims := func(g *Handshake) (rank []int64) {
 		known := slices.ContainsFunc(voters, func(r Reply) bool { return r.knowsAddressOf(g) })
-		for _, holds := range []bool{known, g.Serves && g.HasMajorityOf(g.List), g.Serves, g.Seated()} {
+		for _, holds := range []bool{known, g.Serves && g.HasMajorityOf(g.List), g.Serves, g.AtRecordedAddress()} {
 			if rank = append(rank, 0); holds {
 				rank[len(rank)-1] = 1
 			}
@@ -208,9 +208,9 @@ func precedes(a, b *Handshake, voters []Reply) bool {
 	return cmp.Or(slices.Compare(claims(a), claims(b)), cmp.Compare(b.Own(), a.Own())) > 0
 }
 
-// Replaceable returns the reason why a member may not replace itself yet, or "". The others must be a majority that
+// WhyNotReplaceable returns the reason why a member may not replace itself yet, or "". The others must be a majority that
 // serves without it, so that its data is certainly no longer needed.
-func Replaceable(self *Handshake, others []Reply, why Retirement) string {
+func WhyNotReplaceable(self *Handshake, others []Reply, why Retirement) string {
 	var serving []Reply
 	for _, r := range others {
 		same := func(known Reply) bool { return known.ID == r.ID }
@@ -229,9 +229,9 @@ func Replaceable(self *Handshake, others []Reply, why Retirement) string {
 	return ""
 }
 
-// Needed reports whether other servers of self's quorum answer, and none of them has a leader. The quorum may then need
+// DataNeeded reports whether other servers of self's quorum answer, and none of them has a leader. The quorum may then need
 // self's data, even if raft has refused it. A server that is silent or hangs is no evidence of that.
-func Needed(self *Handshake, others []Reply) bool {
+func DataNeeded(self *Handshake, others []Reply) bool {
 	answering := sameQuorum(self, others)
 	return len(answering) > 0 && !slices.ContainsFunc(answering, mayServe)
 }

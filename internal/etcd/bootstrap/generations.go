@@ -111,11 +111,11 @@ func (p *Past) lostTo(quorum *Past, written time.Time) *Loss {
 	return lost
 }
 
-// Turn returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as long as
+// StartOrder returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as long as
 // that of a majority. If their disks were rolled back, that loses writes which another member still has. So while there
 // is no leader, only the majority with the newest data runs. The caller must not wait forever, since that majority may
 // fail.
-func Turn(self *Handshake, others []Reply) string {
+func StartOrder(self *Handshake, others []Reply) string {
 	voters := filter(sameQuorum(self, others), func(r Reply) bool {
 		return r.Past != nil && r.Votes() && r.ID != self.ID
 	})
@@ -160,8 +160,8 @@ func Turn(self *Handshake, others []Reply) string {
 	return ""
 }
 
-// MayTalk reports whether raft may pass messages between two running members.
-func MayTalk(a, b *Handshake) bool {
+// MayExchangeRaft reports whether raft may pass messages between two running members.
+func MayExchangeRaft(a, b *Handshake) bool {
 	// A leader may lack what the other one has applied, and may not have begun its generation yet.
 	ahead := func(a, b *Handshake) bool { return !a.Serves && b.Serves && a.revision() > b.revision() }
 	switch {

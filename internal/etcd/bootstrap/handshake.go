@@ -187,9 +187,9 @@ func IsPlain(url string) bool { return strings.HasPrefix(strings.ToLower(url), "
 // Plain reports whether the others reach m without TLS.
 func (m Member) Plain() bool { return slices.ContainsFunc(m.URLs, IsPlain) }
 
-// TakesPlain reports whether the server's peer port accepts connections without TLS. That depends on
+// AcceptsPlain reports whether the server's peer port accepts connections without TLS. That depends on
 // the server's own URL in the quorum, which only ever changes from http to https. No other member can open the port.
-func (g *Handshake) TakesPlain() bool {
+func (g *Handshake) AcceptsPlain() bool {
 	return len(g.Members) > 1 && slices.ContainsFunc(g.Members,
 		func(m Member) bool { return m.ID == g.ID && m.Plain() })
 }
@@ -212,9 +212,9 @@ func (g *Handshake) agreeingVoters(others []Reply) (voters []*Handshake) {
 	return voters
 }
 
-// Unopposed reports whether a majority names g as its leader. No other member had then been elected when they were
+// LeaderConfirmed reports whether a majority names g as its leader. No other member had then been elected when they were
 // probed, because etcd forgets its leader before it sends a vote.
-func (g *Handshake) Unopposed(others []Reply) bool {
+func (g *Handshake) LeaderConfirmed(others []Reply) bool {
 	return g.Leader == g.ID && g.agreeingVoters(others) != nil
 }
 

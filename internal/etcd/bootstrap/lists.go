@@ -16,10 +16,10 @@ func (among Among) has(list []string, m Member) bool {
 	return slices.ContainsFunc(m.URLs, func(url string) bool { return among(list, Address(url)) })
 }
 
-// Strayed returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
+// ListMismatch returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
 // another address, and its list leaves most of that quorum out: it may be a clone that is meant to run separately.
-func Strayed(self *Handshake, among Among) string {
-	if self.Seated() {
+func ListMismatch(self *Handshake, among Among) string {
+	if self.AtRecordedAddress() {
 		return ""
 	}
 	unlisted := filter(self.Members, func(m Member) bool {

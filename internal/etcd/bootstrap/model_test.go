@@ -229,7 +229,7 @@ func (r rules) decide(w world, i int) []world {
 		return []world{w}
 	}
 	switch step.Action {
-	case Found:
+	case Bootstrap:
 		w.bootstrapped++
 		m.claim, m.adopt = w.bootstrapped, w.newID(i)
 		w.quorums[m.claim].history[0][i].id = m.adopt

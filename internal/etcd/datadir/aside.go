@@ -45,8 +45,8 @@ func moveEtcd(dataDir, to string) error {
 // maxDamagedDirs limits how often a member replaces itself before an operator must check its disk.
 const maxDamagedDirs = 3
 
-// WornOut returns the reason why a damaged member should not trust its disk with another copy, or "".
-func (d Dir) WornOut() string {
+// TooManyReplacements returns the reason why a damaged member should not trust its disk with another copy, or "".
+func (d Dir) TooManyReplacements() string {
 	if n := len(DamagedDirs(d.Path)); n >= maxDamagedDirs {
 		return fmt.Sprintf("this member has replaced itself %d times before: replace the disk of %s, or move the "+
 			"directories damaged-* out of it", n, d.Path)
@@ -71,17 +71,17 @@ func AsidePath(dataDir string) string {
 	return filepath.Join(dataDir, "damaged-"+time.Now().UTC().Format("20060102T150405.000Z"))
 }
 
-// PutBack returns instructions on how to continue from the data that SetAside has moved to aside.
-func (d Dir) PutBack(aside string) string {
+// PutBackAdvice returns instructions on how to continue from the data that SetAside has moved to aside.
+func (d Dir) PutBackAdvice(aside string) string {
 	etcd := textfmt.ShellQuote(d.Etcd())
 	return fmt.Sprintf("if the other members are lost, stop all members, and put it back with `mv %s %s.$(date +%%s) "+
 		"&& mv %s %s && hquorum member survive --data-dir %s`", etcd, etcd, textfmt.ShellQuote(aside), etcd,
 		textfmt.ShellQuote(d.Path))
 }
 
-// Gather moves the files that were derived from retired data into etcd's directory, so that SetAside takes them along.
+// MoveDerivedIn moves the files that were derived from retired data into etcd's directory, so that SetAside takes them along.
 // The journal, the history and the zxid of diverged data must never be used with the quorum's data.
-func (d Dir) Gather() error {
+func (d Dir) MoveDerivedIn() error {
 	for _, name := range derivedFiles {
 		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -91,9 +91,9 @@ func (d Dir) Gather() error {
 	return nil
 }
 
-// Scatter undoes Gather for data that was put back. Files that the member has derived from other data in the meantime
+// MoveDerivedOut undoes MoveDerivedIn for data that was put back. Files that the member has derived from other data in the meantime
 // are renamed.
-func (d Dir) Scatter() error {
+func (d Dir) MoveDerivedOut() error {
 	suffix := fmt.Sprint(".", time.Now().Unix())
 	for _, name := range derivedFiles {
 		gathered, place := filepath.Join(d.Etcd(), name), filepath.Join(d.Path, name)

@@ -53,8 +53,8 @@ func (d Dir) RefuseZooKeeper() error {
 		"or `hquorum import %s` when it has stopped", fault.ErrDir, d.Path, d.Path)
 }
 
-// Suits returns an error if d is the directory of a ZooKeeper, or if it has no data although it must have some.
-func (d Dir) Suits() error {
+// CheckUsable returns an error if d is the directory of a ZooKeeper, or if it has no data although it must have some.
+func (d Dir) CheckUsable() error {
 	if err := d.RefuseZooKeeper(); err != nil || !d.IsNew() {
 		return err
 	}
@@ -80,7 +80,7 @@ func (d Dir) Prepare() (data *Summary, err error) {
 	if err := d.checkEmpty(); err != nil {
 		return nil, err
 	}
-	if err := files.Forget(d.Etcd()); err != nil { // with these files, etcd would wait forever for unknown members
+	if err := files.DeleteUninitialized(d.Etcd()); err != nil { // with these files, etcd would wait forever for unknown members
 		return nil, fault.Dir(d.Etcd(), err)
 	}
 	return nil, nil
@@ -118,9 +118,9 @@ func Prefixes(f *files.Files) (all []string) {
 	return all
 }
 
-// Examine calls Prepare for a member of a quorum. If the member may replace itself, Examine returns a description of
+// PrepareMember calls Prepare for a member of a quorum. If the member may replace itself, PrepareMember returns a description of
 // any damage instead of an error.
-func (d Dir) Examine() (data *Summary, damage string, err error) {
+func (d Dir) PrepareMember() (data *Summary, damage string, err error) {
 	if damage, err = d.reviewMark(); err != nil {
 		return nil, "", err
 	}

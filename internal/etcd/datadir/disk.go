@@ -29,9 +29,9 @@ const (
 	minRestartRoom = 96 << 20
 )
 
-// Survey checks d and its disk, and returns the findings. It also checks journal, which is the journal's directory if
+// Preflight checks d and its disk, and returns the findings. It also checks journal, which is the journal's directory if
 // that is outside of d.
-func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
+func (d Dir) Preflight(journal string) (_ []fault.Finding, err error) {
 	dir, exists := nearestExisting(d.Path)
 	data := fault.NewFinding("data directory", d.Path)
 	if exists {
@@ -48,7 +48,7 @@ func (d Dir) Survey(journal string) (_ []fault.Finding, err error) {
 	}
 	needed := int64(minRestartRoom)
 	if d.IsNew() {
-		needed = fault.LeastRoom
+		needed = fault.MinFreeBytes
 	}
 	found, err := checkDisk(dir, needed)
 	return slices.Concat([]fault.Finding{data}, found, d.checkJournalDir(journal)), err
@@ -74,8 +74,8 @@ func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 	switch median := took[len(took)/2]; {
 	case median > maxSyncLatency:
 		sync.Verdict, sync.Note = fault.Refused, "a leader on this disk will keep losing leadership: use another disk"
-	case median > timeouts.Hesitant:
-		sync.Verdict, sync.Note = fault.Around, "every client write waits for at least one synced write, "+
+	case median > timeouts.WarnFlush:
+		sync.Verdict, sync.Note = fault.WorkedAround, "every client write waits for at least one synced write, "+
 			"so a faster disk would help"
 	}
 	free, err := Free(dir)
@@ -87,7 +87,7 @@ func checkDisk(dir string, needed int64) ([]fault.Finding, error) {
 		room.Verdict, room.Note = fault.Refused, fmt.Sprintf("etcd needs %d MiB to start: free some space",
 			needed>>20)
 	} else if free < lowFreeBytes {
-		room.Verdict, room.Note = fault.Around, "low: etcd's WAL alone grows to 450 MB, "+
+		room.Verdict, room.Note = fault.WorkedAround, "low: etcd's WAL alone grows to 450 MB, "+
 			"and the server stops on a full disk"
 	}
 	return append([]fault.Finding{sync, room}, checkPersistent(dir)...), nil
@@ -112,9 +112,9 @@ func (d Dir) checkJournalDir(place string) []fault.Finding {
 	f := fault.NewFinding("journal directory", place)
 	inUse := filepath.Dir(journal.Dir(d.Path)) == filepath.Clean(place)
 	if _, err := timeSyncs(dir); err != nil {
-		f.Verdict, f.Note = fault.Around, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
+		f.Verdict, f.Note = fault.WorkedAround, fmt.Sprintf("writes would wait for etcd: %v", disk.Explain(err))
 	} else if free, err := Free(dir); err == nil && !inUse && free < 2*journal.Size {
-		f.Verdict = fault.Around
+		f.Verdict = fault.WorkedAround
 		f.Note = fmt.Sprintf("writes would wait for etcd: the journal needs %d MiB, so free some space",
 			2*journal.Size>>20)
 	}
@@ -157,14 +157,14 @@ func Free(dir string) (int64, error) {
 // space, because the free space of a file system does not reflect quotas and reserved blocks. It ignores any other
 // error, which etcd's start will explain.
 func (d Dir) CheckRoom() error {
-	needed := files.Room(d.Etcd())
+	needed := files.SpaceNeeded(d.Etcd())
 	if needed == 0 {
 		return nil
 	}
 	err := allocate(d.Path, needed)
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w: the disk that holds %s is full: free at least %d MiB there",
-			fault.ErrDir, d.Path, fault.LeastRoom>>20)
+			fault.ErrDir, d.Path, fault.MinFreeBytes>>20)
 	}
 	return nil
 }

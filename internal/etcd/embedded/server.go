@@ -27,7 +27,7 @@ type Server struct {
 	// Alarm holds a fault in the data that has been repaired, but that must still be reported to an operator.
 	Alarm fault.Latest
 
-	// checks is nil until AnswerChecks is called.
+	// checks is nil until HandleChecks is called.
 	checks atomic.Pointer[http.HandlerFunc]
 
 	// Start sets the remaining fields, and they never change.

@@ -83,9 +83,11 @@ func (m *monitor) problemOf(e *endpoint, now time.Time) string {
 		return len(without(m.endpoints, bad)) >= majority(len(m.endpoints))
 	}
 	asLate := func(o *endpoint) bool {
-		return o.lags(now) && timeouts.Late*o.late > e.late || o.gauges.flush >= timeouts.Slow
+		return o.lags(now) && timeouts.LateFactor*o.late > e.late || o.gauges.flush >= timeouts.Slow
 	}
-	asSlow := func(o *endpoint) bool { return o.gauges.flush == 0 || timeouts.Late*o.gauges.flush > e.gauges.flush }
+	asSlow := func(o *endpoint) bool {
+		return o.gauges.flush == 0 || timeouts.LateFactor*o.gauges.flush > e.gauges.flush
+	}
 	switch {
 	case e.foreign > 0:
 		return "belongs to another etcd"

@@ -65,13 +65,13 @@ func (s *inspection) evaluateEndpoints() fault.Finding {
 
 func (s *inspection) evaluateProgress() fault.Finding {
 	if proxied(s.members) {
-		return fault.NewFinding("progress of watches", "dropped by grpc-proxy").With(fault.Around,
+		return fault.NewFinding("progress of watches", "dropped by grpc-proxy").With(fault.WorkedAround,
 			"sync writes a key of its own under the prefix instead")
 	}
 	if progressTrusted(*s.oldest) {
 		return fault.NewFinding("progress of watches", "in order")
 	}
-	return fault.NewFinding("progress of watches", "overtakes events").With(fault.Around,
+	return fault.NewFinding("progress of watches", "overtakes events").With(fault.WorkedAround,
 		"fixed in etcd 3.4.25 and 3.5.8; sync writes a key of its own under the prefix instead")
 }
 
@@ -118,7 +118,7 @@ func (s *inspection) evaluateLease() fault.Finding {
 	case s.shortestLease == 0:
 		f.Found, f.Verdict = "?", fault.Unknown
 	case s.shortestLease > 2*time.Second:
-		f.Verdict, f.Note = fault.Around, "sessions still expire to the millisecond; "+
+		f.Verdict, f.Note = fault.WorkedAround, "sessions still expire to the millisecond; "+
 			"only the failure of an hquorum server "+
 			"takes that long to detect"
 	}

@@ -23,7 +23,7 @@ func TestEvaluationGivesEachDefectItsVerdict(t *testing.T) {
 	}{
 		"all well":               {func(*inspection) {}, "kind", fault.Good},
 		"too old":                {func(s *inspection) { s.oldest = semver.New("3.3.27") }, "kind", fault.Refused},
-		"old":                    {func(s *inspection) { s.oldest = old }, "progress of watches", fault.Around},
+		"old":                    {func(s *inspection) { s.oldest = old }, "progress of watches", fault.WorkedAround},
 		"not for production":     {func(s *inspection) { s.oldest = semver.New("3.5.5") }, "kind", fault.Risky},
 		"just for production":    {func(s *inspection) { s.oldest = semver.New("3.5.6") }, "kind", fault.Good},
 		"3.4 not for production": {func(s *inspection) { s.oldest = semver.New("3.4.21") }, "kind", fault.Risky},
@@ -33,7 +33,7 @@ func TestEvaluationGivesEachDefectItsVerdict(t *testing.T) {
 		"small requests": {func(s *inspection) { s.requestBytes = 1 << 20 }, "bytes in a request",
 			fault.Refused},
 		"slow lease": {func(s *inspection) { s.shortestLease = 5 * time.Second }, "shortest lease",
-			fault.Around},
+			fault.WorkedAround},
 		"no lease": {func(s *inspection) { s.shortestLease = 0 }, "shortest lease", fault.Unknown},
 		"not allowed": {func(s *inspection) { s.access = rpctypes.ErrPermissionDenied }, "access to /hquorum/",
 			fault.Refused},

@@ -255,7 +255,7 @@ type Report struct {
 	Usable    bool
 }
 
-// Endpoint has the same fields as backend.EndpointFound.
+// Endpoint has the same fields as backend.EndpointReport.
 type Endpoint struct {
 	Endpoint, Version string
 	Leader, Learner   bool

@@ -92,7 +92,7 @@ func (m *monitor) keepInventory(conn grpc.ClientConnInterface, files TLS) {
 					if err != nil {
 						return gauges{}
 					}
-					return scrape(m.ctx, secrets, e.name, timeouts.Stuck) // the metrics wait for a commit
+					return scrape(m.ctx, secrets, e.name, timeouts.StuckFlush) // the metrics wait for a commit
 				})
 			}
 		})

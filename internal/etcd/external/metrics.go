@@ -178,7 +178,7 @@ func (m *monitor) followDisk(e *endpoint, scrape func() gauges) {
 
 // slowestFlush returns the longest flush among the members whose disks work, or 0 unless those are a majority.
 func slowestFlush(all []*endpoint, now time.Time) (slowest time.Duration) {
-	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.lastFlushAt) >= timeouts.Stuck })
+	working := without(all, func(e *endpoint) bool { return now.Sub(e.disk.lastFlushAt) >= timeouts.StuckFlush })
 	if len(working) < majority(len(all)) {
 		return 0
 	}

@@ -207,7 +207,7 @@ func (m *monitor) race() {
 				answers++
 			}
 			if deadline == nil && answers == majority(len(m.endpoints)) {
-				deadline = time.After(timeouts.Late*m.recordLatency(time.Since(sent)) +
+				deadline = time.After(timeouts.LateFactor*m.recordLatency(time.Since(sent)) +
 					timeouts.Slow - time.Since(sent))
 			}
 		case <-deadline:

@@ -209,9 +209,9 @@ func (f *Files) Settled() bool {
 	return alone && !slices.ContainsFunc(pending, raftEntry.mayWrite)
 }
 
-// Voteless returns the reason why this member has no vote, or "". The text completes a sentence that begins with "the
+// WhyNotVoter returns the reason why this member has no vote, or "". The text completes a sentence that begins with "the
 // member".
-func (f *Files) Voteless() string {
+func (f *Files) WhyNotVoter() string {
 	id := f.log.member
 	switch self := f.db.members[id]; {
 	case f.uninitialized:

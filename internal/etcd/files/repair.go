@@ -50,8 +50,8 @@ func removeUnwritableSpares(dir string) error {
 	return nil
 }
 
-// Forget deletes the files of an etcd that has never stored anything.
-func Forget(dir string) error {
+// DeleteUninitialized deletes the files of an etcd that has never stored anything.
+func DeleteUninitialized(dir string) error {
 	member := filepath.Join(dir, "member")
 	if err := os.RemoveAll(member); err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 // startRoom is the space for the first writes to the database.
 const startRoom = 8 << 20
 
-// Room returns how many more bytes the etcd in dir needs to start again, or 0 if it has never run.
-func Room(dir string) int64 {
+// SpaceNeeded returns how many more bytes the etcd in dir needs to start again, or 0 if it has never run.
+func SpaceNeeded(dir string) int64 {
 	logs, _ := os.ReadDir(datadir.ToWALDir(dir))
 	if len(logs) == 0 {
 		return 0

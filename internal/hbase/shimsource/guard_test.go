@@ -157,7 +157,7 @@ func TestGuardOfServersCrashedElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memstore.NewServer(memstore.Options{})
 		noted := func(cfg *zkserver.Config) {
-			cfg.Noted = func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) }
+			cfg.Noted = func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) }
 		}
 		here, _ := guarded(t, store.Open("/x/", nil), noted)
 		defer here.Close()

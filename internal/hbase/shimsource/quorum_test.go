@@ -24,8 +24,8 @@ func startNoting(t *testing.T, st *memstore.Store) *zkserver.Server {
 	t.Helper()
 	server, err := zkserver.New(t.Context(), zkserver.Config{
 		ID: "here", Version: "1.2", MaxClientCnxns: 7, MaxBuffer: 1 << 20,
-		Noted:  func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
-		Sought: func(p znode.Path) bool { return znodepaths.Sought(string(p), nil) },
+		Noted:           func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) },
+		CountsAsMissing: func(p znode.Path) bool { return znodepaths.IsClientLookup(string(p), nil) },
 	}, st)
 	if err != nil {
 		t.Fatal(err)

@@ -13,13 +13,13 @@ import (
 type Historian interface {
 	// Changes calls each for every matching change, in chronological order. It returns the time from which the history
 	// is complete, which is of.Since or later.
-	Changes(ctx context.Context, of Changed, each func(Change)) (since time.Time, err error)
+	Changes(ctx context.Context, of ChangeFilter, each func(Change)) (since time.Time, err error)
 	// Was sends the clusters' state at a time to sink, from Reset to Ready.
 	Was(ctx context.Context, at time.Time, sink hbasemodel.Sink) error
 }
 
-// Changed selects the changes that Historian.Changes reports.
-type Changed struct {
+// ChangeFilter selects the changes that Historian.Changes reports.
+type ChangeFilter struct {
 	// Path is the znode's path. Below includes its subtree.
 	Path  string
 	Below bool

@@ -11,7 +11,7 @@ import (
 // (under any znode if parents is nil), and those of other programs' servers. All servers of a quorum must use the same
 // filter.
 func Filter(parents []string) func(znode.Path) bool {
-	return func(p znode.Path) bool { return Noted(string(p), parents) || apps.Server(string(p)) }
+	return func(p znode.Path) bool { return IsServerZnode(string(p), parents) || apps.Server(string(p)) }
 }
 
 // Below splits a path into the parent znode of a cluster and the rest, without the slash between them. ok is false if
@@ -66,10 +66,10 @@ func belowTop(path string) (parent, rel string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// Noted reports whether path is the ephemeral znode of an HBase server: a master, a backup master, a region server, or
+// IsServerZnode reports whether path is the ephemeral znode of an HBase server: a master, a backup master, a region server, or
 // the server that rolls the token keys. The path must be below one of roots or, if roots is empty, below any znode but
 // /. Noted does not allocate.
-func Noted(path string, roots []string) bool {
+func IsServerZnode(path string, roots []string) bool {
 	_, rel, ok := Below(path, roots)
 	if !ok {
 		return false
@@ -82,10 +82,10 @@ func Noted(path string, roots []string) bool {
 	return ok && (dir == "rs" || dir == "backup-masters") && name != "" && !strings.Contains(name, "/")
 }
 
-// Sought reports whether path is one of the znodes that HBase's clients read to find a cluster: hbaseid,
+// IsClientLookup reports whether path is one of the znodes that HBase's clients read to find a cluster: hbaseid,
 // meta-region-server or master. They count below one of roots, and also below any top-level znode, because a client
 // that does not find them may be using the wrong parent. The first two count at any depth. Sought does not allocate.
-func Sought(path string, roots []string) bool {
+func IsClientLookup(path string, roots []string) bool {
 	if len(roots) > 0 {
 		if _, rel, ok := Below(path, roots); ok && isLookupZnode(rel) {
 			return true

@@ -72,16 +72,16 @@ func TestNotedAndSought(t *testing.T) {
 		{"/hbase/hbaseid", deep, false, true},
 		{"/hbase/master", deep, false, true},
 	} {
-		if got := Noted(test.path, test.roots); got != test.noted {
+		if got := IsServerZnode(test.path, test.roots); got != test.noted {
 			t.Errorf("Noted(%q, %q) = %v", test.path, test.roots, got)
 		}
-		if got := Sought(test.path, test.roots); got != test.sought {
+		if got := IsClientLookup(test.path, test.roots); got != test.sought {
 			t.Errorf("Sought(%q, %q) = %v", test.path, test.roots, got)
 		}
 	}
 	if n := testing.AllocsPerRun(100, func() {
-		Noted("/hbase/rs/r,1,2", deep)
-		Sought("/hbase/table/t", deep)
+		IsServerZnode("/hbase/rs/r,1,2", deep)
+		IsClientLookup("/hbase/table/t", deep)
 	}); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// Seat is the input of Review: a member list, this server's entry in it, and the addresses on which the server listens.
-type Seat struct {
+// ReviewInput is the input of Review: a member list, this server's entry in it, and the addresses on which the server listens.
+type ReviewInput struct {
 	Members List
 	// Own is this server's entry, or the zero Entry if that is not known.
 	Own Entry
@@ -43,8 +43,8 @@ func wrongIf(certain bool) Severity {
 }
 
 // Review looks for the usual mistakes in a list of members. It resolves names, but opens no connection.
-func (s Seat) Review(m Machine) []Finding {
-	r := review{Seat: s, Machine: m.withResolved(s.Members)}
+func (s ReviewInput) Review(m Machine) []Finding {
+	r := review{ReviewInput: s, Machine: m.withResolved(s.Members)}
 	r.checkClientPorts()
 	r.checkDuplicates()
 	r.checkSharedName()
@@ -71,7 +71,7 @@ func (m Machine) withResolved(members List) Machine {
 }
 
 type review struct {
-	Seat
+	ReviewInput
 	Machine
 	findings []Finding
 }

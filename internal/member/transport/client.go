@@ -103,8 +103,8 @@ func (p *Client) Call(ctx context.Context, method, url string, body io.Reader, i
 	return resp.Header, json.Unmarshal(text, into)
 }
 
-// Greet probes the server at a peer URL, and returns its handshake or the reason for the failure.
-func (p *Client) Greet(ctx context.Context, url string) bootstrap.Reply {
+// Probe probes the server at a peer URL, and returns its handshake or the reason for the failure.
+func (p *Client) Probe(ctx context.Context, url string) bootstrap.Reply {
 	g, began := &bootstrap.Handshake{}, time.Now()
 	_, err := p.Call(ctx, http.MethodGet, url+handshakePath, nil, g)
 	if err != nil {
@@ -114,22 +114,22 @@ func (p *Client) Greet(ctx context.Context, url string) bootstrap.Reply {
 	return bootstrap.Reply{Address: bootstrap.Address(url), Handshake: g, Took: time.Since(began)}
 }
 
-// GreetAll probes several servers at once.
-func (p *Client) GreetAll(ctx context.Context, urls []string) []bootstrap.Reply {
+// ProbeAll probes several servers at once.
+func (p *Client) ProbeAll(ctx context.Context, urls []string) []bootstrap.Reply {
 	replies := make([]bootstrap.Reply, len(urls))
 	var asking sync.WaitGroup
 	for i, url := range urls {
-		asking.Go(func() { replies[i] = p.Greet(ctx, url) })
+		asking.Go(func() { replies[i] = p.Probe(ctx, url) })
 	}
 	asking.Wait()
 	return replies
 }
 
-// Reach probes a member. The error explains why it does not count as a present member of the quorum.
-func (p *Client) Reach(ctx context.Context, quorum string, m bootstrap.Member) (*bootstrap.Handshake, error) {
+// ProbeMember probes a member. The error explains why it does not count as a present member of the quorum.
+func (p *Client) ProbeMember(ctx context.Context, quorum string, m bootstrap.Member) (*bootstrap.Handshake, error) {
 	var r bootstrap.Reply
 	for _, url := range m.URLs {
-		if r = p.Greet(ctx, url); r.Handshake != nil {
+		if r = p.Probe(ctx, url); r.Handshake != nil {
 			break
 		}
 	}

@@ -23,7 +23,7 @@ func TestStalledPortIsNotCalledDown(t *testing.T) {
 	}
 	p.Timeout = 500 * time.Millisecond
 	for _, scheme := range []string{"https://", "http://"} {
-		if r := p.Greet(t.Context(), scheme+l.Addr().String()); !strings.Contains(r.Failure, "accepts connections") {
+		if r := p.Probe(t.Context(), scheme+l.Addr().String()); !strings.Contains(r.Failure, "accepts connections") {
 			t.Errorf("a silent port at %s %q; want to hear that it accepts connections", scheme, r.Failure)
 		}
 	}

@@ -40,8 +40,8 @@ type ServerConfig struct {
 	Member peers.Options
 	Place  peers.Place
 	TLS    etcdtransport.TLSInfo
-	// Greeting returns the server's current handshake.
-	Greeting func() *bootstrap.Handshake
+	// Handshake returns the server's current handshake.
+	Handshake func() *bootstrap.Handshake
 }
 
 // Server serves a member's peer port.
@@ -102,8 +102,8 @@ func (s *Server) Relay() net.Listener {
 	return relay.Listener{Listener: s.port.Relay, Members: s.members}
 }
 
-// Tighten closes the connections without TLS as soon as the member no longer accepts them.
-func (s *Server) Tighten() {
+// EnforceTLS closes the connections without TLS as soon as the member no longer accepts them.
+func (s *Server) EnforceTLS() {
 	if !s.acceptsPlain() {
 		s.closePlain()
 	}
@@ -116,7 +116,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this peer port requires TLS", http.StatusUpgradeRequired)
 	case r.URL.Path == handshakePath:
 		s.noteReached(r.Header.Get(fromHeader))
-		_ = json.NewEncoder(w).Encode(s.config.Greeting()) // the caller may have gone
+		_ = json.NewEncoder(w).Encode(s.config.Handshake()) // the caller may have gone
 	case e == nil:
 		s.noteCaller(r, "")
 		http.Error(w, "this member has not started its etcd yet", http.StatusServiceUnavailable)
@@ -210,7 +210,7 @@ func (s *Server) relayMembers() (*relay.Members, error) {
 
 // acceptsPlain reports whether the port accepts connections without TLS. It does so only until all members of an
 // unencrypted quorum have the secret.
-func (s *Server) acceptsPlain() bool { return s.config.Greeting().TakesPlain() }
+func (s *Server) acceptsPlain() bool { return s.config.Handshake().AcceptsPlain() }
 
 func (s *Server) track(c net.Conn, state http.ConnState) {
 	if _, encrypted := c.(*tls.Conn); encrypted {

@@ -180,7 +180,7 @@ func (m *Mirror) Release(ctx context.Context) error {
 	if err := m.server.Replica().WaitZxid(ctx, m.head.Zxid); err != nil {
 		return err
 	}
-	m.server.Replica().View(func(v *replica.View) { ops = v.Offices() })
+	m.server.Replica().View(func(v *replica.View) { ops = v.RegistrationOps() })
 	room := m.server.Store().Limits().Ops / 2
 	for len(ops) > room {
 		// It is harmless if these operations take effect twice.

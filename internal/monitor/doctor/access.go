@@ -129,7 +129,7 @@ func mixedAccess(x *evaluation) {
 	if x.Snapshot.Cluster.Deleted() {
 		return
 	}
-	x.skip("the ACLs of hidden znodes", serverstate.Unread(x.Snapshot.Cluster))
+	x.skip("the ACLs of hidden znodes", serverstate.DescribeUnread(x.Snapshot.Cluster))
 	switch x.Snapshot.Cluster.Access {
 	case hbasemodel.AccessMixed:
 		var paths []string
@@ -183,7 +183,7 @@ func (x *evaluation) refusedLogins() []hbasemodel.RefusedLogin {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(x.Traffic.Logins), func(r hbasemodel.RefusedLogin) bool {
-		return !x.recent(r.Last, rejectionAge) || serverstate.Casual(r) || !x.wants(r.Address)
+		return !x.recent(r.Last, rejectionAge) || serverstate.MayBeScanner(r) || !x.wants(r.Address)
 	})
 }
 

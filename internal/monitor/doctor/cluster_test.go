@@ -198,15 +198,15 @@ func (p *cluster) look() *Input {
 		p.t.Fatal(err)
 	}
 	snapshot.Probes = cmp.Or(snapshot.Probes, &hbasemodel.Probes{})
-	c := &Input{Now: p.now, Snapshot: snapshot, Parents: []string{"/hbase"}, Asked: p.now}
+	c := &Input{Now: p.now, Snapshot: snapshot, Parents: []string{"/hbase"}, PolledAt: p.now}
 	for _, e := range p.m.Events(0, 4096).Events {
-		if Remembers(e.Kind) {
+		if UsesEvent(e.Kind) {
 			c.Events = append(c.Events, e)
 		}
 	}
 	if p.untold {
 		c.About = hbasemodel.About{Kind: "zookeeper"}
-		c.Untold = Untold{Sessions: "4lw", Watches: "4lw", Traffic: "never"}
+		c.MissingReasons = MissingReasons{Sessions: "4lw", Watches: "4lw", Traffic: "never"}
 		return c
 	}
 	c.About, c.Sessions, c.Watches, c.Traffic = p.about, p.sessions(), p.watches, p.traffic

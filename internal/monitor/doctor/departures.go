@@ -32,9 +32,9 @@ func serversDown(x *evaluation) {
 	lead := down[max(slices.IndexFunc(down, aborted), 0)]
 	f := finding{subject: x.path("rs"), merged: true, since: down[0].Left, affected: len(down)}
 	var names []string
-	alike, fate := true, serverstate.Fate(lead)
+	alike, fate := true, serverstate.DepartureKey(lead)
 	for _, l := range down {
-		names, alike = append(names, short(l.Name)), alike && serverstate.Fate(l) == fate
+		names, alike = append(names, short(l.Name)), alike && serverstate.DepartureKey(l) == fate
 	}
 	who := "Region server " + names[0]
 	if len(down) > 1 {
@@ -251,7 +251,7 @@ type streak struct {
 func (x *evaluation) streaks(l loopPattern) map[string]*streak {
 	all := map[string]*streak{}
 	for _, d := range x.Snapshot.Departures.Rows { // the newest first
-		if d.Server.Host == "" || !x.recent(d.Left, Memory) {
+		if d.Server.Host == "" || !x.recent(d.Left, EventWindow) {
 			continue
 		}
 		s, life := all[d.Server.Address()], d.Left.Sub(d.Since)

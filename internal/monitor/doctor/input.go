@@ -24,37 +24,37 @@ type Input struct {
 	// If Members is set, the Input describes the quorum itself, and MemberRules apply. Only Now, Silence and Traffic
 	// are then used besides it.
 	Members *membership.Membership
-	// Events are the cluster's events for which Remembers is true, and which are no older than Memory.
+	// Events are the cluster's events for which UsesEvent is true, and which are no older than EventWindow.
 	Events []hbasemodel.Event
 	// Parents are the parent znodes of all clusters of the quorum.
 	Parents []string
 	About   hbasemodel.About
 
-	// Sessions, Watches and Traffic were polled from the quorum at the time Asked. Each is nil if it is not known, and
+	// Sessions, Watches and Traffic were polled from the quorum at the time PolledAt. Each is nil if it is not known, and
 	// Untold then has the reason. The sessions have their roles filled in.
-	Sessions []*hbasemodel.Session
-	Watches  *hbasemodel.Watches
-	Traffic  *hbasemodel.Traffic
-	Asked    time.Time
-	Untold   Untold
+	Sessions       []*hbasemodel.Session
+	Watches        *hbasemodel.Watches
+	Traffic        *hbasemodel.Traffic
+	PolledAt       time.Time
+	MissingReasons MissingReasons
 	// Silence lists the findings that do not count. See CheckSilence.
 	Silence []string
 	// Restore returns the steps that take the quorum back to a zxid of its history. It is nil if there is no history.
 	Restore func(zxid int64) string
 }
 
-// Untold has the reasons why parts of an Input are missing.
-type Untold struct {
+// MissingReasons has the reasons why parts of an Input are missing.
+type MissingReasons struct {
 	Sessions, Watches, Traffic string
 	// Probes is why the Snapshot has no probe results. The default reason is that the checks are turned off.
 	Probes string
 }
 
-// Memory is how far back an Input's events go.
-const Memory = time.Hour
+// EventWindow is how far back an Input's events go.
+const EventWindow = time.Hour
 
-// Remembers reports whether any rule uses events of that kind.
-func Remembers(kind hbasemodel.EventKind) bool { return kind == hbasemodel.ClusterIDChanged }
+// UsesEvent reports whether any rule uses events of that kind.
+func UsesEvent(kind hbasemodel.EventKind) bool { return kind == hbasemodel.ClusterIDChanged }
 
 // fact is a bit set of the kinds of data that a rule may need, and that are not always available.
 type fact uint16
@@ -83,16 +83,16 @@ func (c *Input) missing(f fact) string {
 	known := false
 	switch f {
 	case sessions:
-		known, why = c.Sessions != nil, c.Untold.Sessions
+		known, why = c.Sessions != nil, c.MissingReasons.Sessions
 	case watches:
-		known, why = c.Watches != nil, c.Untold.Watches
+		known, why = c.Watches != nil, c.MissingReasons.Watches
 	case traffic:
-		known, why = c.Traffic != nil, c.Untold.Traffic
+		known, why = c.Traffic != nil, c.MissingReasons.Traffic
 	case probes:
 		if c.Members != nil || c.Snapshot.Probes != nil || !c.Snapshot.Cluster.HasHBase() {
 			return ""
 		}
-		return cmp.Or(c.Untold.Probes, "HBase checks are turned off")
+		return cmp.Or(c.MissingReasons.Probes, "HBase checks are turned off")
 	case departures:
 		known = c.About.KeepsDepartures
 		if c.About.Kind != "" {
@@ -364,7 +364,7 @@ func (x *evaluation) skipHidden(rule string) {
 	}
 	if x.readsHidden(rule) {
 		x.markLacking(readable, true)
-		x.skip("", serverstate.Unread(x.Snapshot.Cluster))
+		x.skip("", serverstate.DescribeUnread(x.Snapshot.Cluster))
 	}
 }
 

@@ -187,7 +187,7 @@ func noMaster(x *evaluation) {
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]
-		left := serverstate.EndOf(last)
+		left := serverstate.DepartureOfTerm(last)
 		if !serverstate.Unplanned(left) && len(m.Backups) > 0 { // every planned failover passes through this state
 			f.early = Warning
 		}
@@ -441,7 +441,7 @@ func (x *evaluation) failedStart() (f finding, failed bool) {
 // left soon after its election.
 func (x *evaluation) gaveUp(t *hbasemodel.Term) bool {
 	unready := t.Readiness != nil || t.Until.Sub(t.Since) < x.t.NotReady
-	return unready && !wasReady(t.Readiness) && !serverstate.EndOf(t).Failed()
+	return unready && !wasReady(t.Readiness) && !serverstate.DepartureOfTerm(t).Failed()
 }
 
 // blocksServers reports whether the last master gave up after all region servers had left. None can join without one.

@@ -329,7 +329,7 @@ func nearExpiry(x *evaluation) {
 		if s.Cluster != x.parent || last.IsZero() || s.Role == hbasemodel.RoleTool || s.Role == hbasemodel.RoleClient {
 			continue
 		}
-		silent, timeout := x.Asked.Sub(last), millis(s.TimeoutMs)
+		silent, timeout := x.PolledAt.Sub(last), millis(s.TimeoutMs)
 		near := float64(silent) > x.t.NearExpiry*float64(timeout)
 		dead := serverstate.SeemsDead(x.Snapshot, s)
 		if timeout == 0 || !near && !dead && s.SilentSince.IsZero() {
@@ -385,7 +385,7 @@ func unreachableMachines(x *evaluation) {
 		}
 		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: capPaths(s.Ephemerals)}
 		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
-			short(f.subject), textfmt.Duration(max(x.Asked.Sub(s.MachineLost), 0)))
+			short(f.subject), textfmt.Duration(max(x.PolledAt.Sub(s.MachineLost), 0)))
 		if s.Spared != "" {
 			f.detail += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
 				textfmt.Duration(millis(s.TimeoutMs)), s.Spared)

@@ -30,7 +30,7 @@ func describeReadiness(r *hbasemodel.Readiness) string {
 func (e event) groupKey() string {
 	switch {
 	case e.left != nil:
-		return serverstate.Fate(e.left)
+		return serverstate.DepartureKey(e.left)
 	case e.finding() != nil:
 		return e.row.Words + e.finding().Rule + e.finding().Subject
 	case e.row != nil:

@@ -33,8 +33,8 @@ type Facts struct {
 	Unwatched bool
 	// Authors has the clients that caused the events, by zxid. Strangers are the remaining changes by clients other
 	// than HBase's servers.
-	Authors   map[int64]string
-	Strangers []Change
+	Authors        map[int64]string
+	ForeignChanges []Change
 	// Readiness has each master's readiness, by epoch.
 	Readiness map[int64]*hbasemodel.Readiness
 
@@ -42,15 +42,15 @@ type Facts struct {
 	Problems []Problem
 	// Verdicts cover the time that was watched, in chronological order.
 	Verdicts []apitypes.Period
-	// Forgotten means that Problems may be incomplete.
-	Forgotten bool
+	// FindingsIncomplete means that Problems may be incomplete.
+	FindingsIncomplete bool
 
-	// Members are the quorum's own events. MemberProblems are the findings about it that are open at To, and MemberPast
+	// Members are the quorum's own events. MemberProblems are the findings about it that are open at To, and EndedMemberProblems
 	// those that ended earlier.
-	Members        []membership.MemberEvent
-	MemberProblems []doctor.Anomaly
-	MemberPast     []Problem
-	Attendance     Attendance
+	Members             []membership.MemberEvent
+	MemberProblems      []doctor.Anomaly
+	EndedMemberProblems []Problem
+	Attendance          Attendance
 	// Loads are by member. A server that runs alone has the empty name.
 	Loads map[string][]sourceapi.Load
 }
@@ -71,7 +71,7 @@ type Change struct {
 	Path, By, Meaning string
 }
 
-// EventLog has the fields of an apitypes.Incident that Tell derives.
+// EventLog has the fields of an apitypes.Incident that BuildEventLog derives.
 type EventLog struct {
 	Overview               string
 	Severity               doctor.Severity
@@ -84,8 +84,8 @@ type EventLog struct {
 	Normal, Untold         []string
 }
 
-// Tell builds the event log from the facts.
-func Tell(f *Facts) *EventLog {
+// BuildEventLog builds the event log from the facts.
+func BuildEventLog(f *Facts) *EventLog {
 	f = new(*f)
 	f.Members = f.membersWithOutages()
 	rows := f.rows()
@@ -198,7 +198,7 @@ func (f *Facts) normal(eventLog *EventLog) []string {
 	alarmed := slices.ContainsFunc(eventLog.Verdicts, func(p apitypes.Period) bool {
 		return worse("", doctor.Severity(p.State)) != ""
 	})
-	if !f.Forgotten && !alarmed && len(eventLog.Open)+len(eventLog.Outages)+len(f.memberFindings()) == 0 {
+	if !f.FindingsIncomplete && !alarmed && len(eventLog.Open)+len(eventLog.Outages)+len(f.memberFindings()) == 0 {
 		all = append(all, "The doctor found no problems.")
 	}
 	if load := f.describeLoad(); load != "" && !happened(hbasemodel.QuorumTrouble, hbasemodel.OutageSeen) {

@@ -46,7 +46,7 @@ func TestEveryOutageStays(t *testing.T) {
 	for n := 1; n <= 50; n++ {
 		f.Problems = append(f.Problems, problem("A5", doctor.Critical, 10*n, 10*n+4))
 	}
-	eventLog := Tell(f)
+	eventLog := BuildEventLog(f)
 	events, outages := eventLog.Omitted, 0
 	entries := slices.Concat(eventLog.Unusual, eventLog.Routine)
 	for _, o := range eventLog.Outages {
@@ -78,7 +78,7 @@ func TestOutageNamesOnlyWhatWasCloseToIt(t *testing.T) {
 			created(1, "a"), created(10-distance, "bad"),
 			{Time: minute(20 - distance), Kind: hbasemodel.RegionServerOnline, Name: "rs9"},
 		}
-		if got := Tell(f).Outages[0].Details; !slices.Equal(got, want) {
+		if got := BuildEventLog(f).Outages[0].Details; !slices.Equal(got, want) {
 			t.Errorf("%d min away: got %q; want %q", distance, got, want)
 		}
 	}
@@ -95,7 +95,7 @@ func TestRestartsOfMembers(t *testing.T) {
 				membership.MemberEvent{Time: minute(2*n + 1), Kind: membership.MemberUp, Member: name})
 		}
 		const want = "Rolling restart of 3 quorum members in 11 min (6 restarts)"
-		got := Tell(f)
+		got := BuildEventLog(f)
 		if clean && (len(got.Routine) != 1 || got.Routine[0].Text != want || got.Severity != "") {
 			t.Errorf("clean stops: got %+v; want only %q", got.Routine, want)
 		}
@@ -117,8 +117,8 @@ func TestEndedProblemsOfTheQuorum(t *testing.T) {
 		"an upgrade":        {problem("Q4", doctor.Info, 5, 15), 0},
 	} {
 		f := quietFacts(t)
-		f.MemberPast = []Problem{c.Problem}
-		got := Tell(f)
+		f.EndedMemberProblems = []Problem{c.Problem}
+		got := BuildEventLog(f)
 		denied := slices.Contains(got.Normal, "The doctor found no problems.")
 		if len(got.Unusual) != c.want || len(got.Members) != c.want || len(got.Outages) > 0 || denied != (c.want == 0) {
 			t.Errorf("%s: got %+v; want no outage, and %d unusual events that it does not deny", name, got, c.want)
@@ -132,7 +132,7 @@ func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 	f.Problems = []Problem{problem("R13", doctor.Warning, -5, 20), problem("M2", doctor.Critical, 5, 10)}
 	f.Problems = append(f.Problems, problem("A5", doctor.Critical, 40, 50)) // nobody watched
 	var got string
-	for _, p := range Tell(f).Verdicts {
+	for _, p := range BuildEventLog(f).Verdicts {
 		got += fmt.Sprint(p.State, " ", p.Until.Sub(p.From).Minutes(), "; ")
 	}
 	if want := "warning 5; critical 5; warning 10; unchecked 10; healthy 10; unchecked 10; healthy 550; "; got != want {
@@ -143,8 +143,8 @@ func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 func TestForgottenProblemsAreNotDenied(t *testing.T) {
 	for _, forgotten := range []bool{true, false} {
 		f := quietFacts(t)
-		f.Forgotten = forgotten
-		if got := Tell(f).Normal; slices.Contains(got, "The doctor found no problems.") == forgotten {
+		f.FindingsIncomplete = forgotten
+		if got := BuildEventLog(f).Normal; slices.Contains(got, "The doctor found no problems.") == forgotten {
 			t.Errorf("forgotten is %t: got %q; want the doctor's word only if nothing is forgotten", forgotten, got)
 		}
 	}
@@ -162,7 +162,7 @@ func TestStartSaysWhenTheMasterWasReady(t *testing.T) {
 // outagesOf returns the minute at which each outage began and ended, and the rule that is named as its cause.
 func outagesOf(f *Facts) string {
 	var all []string
-	for _, o := range Tell(f).Outages {
+	for _, o := range BuildEventLog(f).Outages {
 		text := o.Time.Format("4-") + o.Until.Format("4")
 		if at := slices.IndexFunc(o.Details, func(d string) bool { return strings.HasPrefix(d, "cause:") }); at >= 0 {
 			text += strings.TrimPrefix(o.Details[at], "cause: It broke.")
@@ -207,7 +207,7 @@ func TestCrashIsItsOwnCause(t *testing.T) {
 		f.Snapshot, _ = model.Snapshot("/hbase")
 		f.Problems = []Problem{problem("C10", doctor.Warning, 9, 20), problem("M2", doctor.Critical, 10, 12)}
 		f.Problems[0].Znodes = []string{znode}
-		all := Tell(f).Outages
+		all := BuildEventLog(f).Outages
 		if len(all) != want || !all[want-1].Time.Equal(minute(8+want)) || all[want-1].Severity != doctor.Critical {
 			t.Errorf("a warning about %s: got %+v; want %d, with the critical one last", znode, all, want)
 		}

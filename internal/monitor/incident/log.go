@@ -43,7 +43,7 @@ type LogOptions struct {
 }
 
 // LogHolder is a quorum whose doctor has a FindingLog. The FindingLog is nil if there is no history.
-type LogHolder interface{ Logbook() *FindingLog }
+type LogHolder interface{ FindingLog() *FindingLog }
 
 // Assessment is the doctor's verdict and findings for a cluster at one moment.
 type Assessment struct {
@@ -61,8 +61,8 @@ type Evaluation struct {
 	Cluster string
 	// At is the time of the evaluation. It is valid until the next one, but not after Expires.
 	At, Expires time.Time
-	// Gist is the part of Details whose changes must be recorded at once.
-	Gist string
+	// Fingerprint is the part of Details whose changes must be recorded at once.
+	Fingerprint string
 	// Masters has the readiness of the active master, by its epoch.
 	Masters map[int64]*hbasemodel.Readiness
 	// Resolved are the findings that have just ended, each as it was at its worst.
@@ -109,8 +109,8 @@ func NewFindingLog(o LogOptions) *FindingLog {
 	return &FindingLog{o: o, writer: writer{o: o, positions: map[*span]linePosition{}}, series: map[string]*series{}}
 }
 
-// Note records an evaluation.
-func (b *FindingLog) Note(x Evaluation) {
+// Record records an evaluation.
+func (b *FindingLog) Record(x Evaluation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.extend(x.Cluster, x.At)
@@ -193,7 +193,7 @@ func (b *FindingLog) end(cluster string) {
 // gist returns a fingerprint of the evaluation that ignores the wording of its messages.
 func (x *Evaluation) gist() string {
 	var text strings.Builder
-	fmt.Fprintln(&text, x.State, x.Gist, x.Masters, len(x.Skipped))
+	fmt.Fprintln(&text, x.State, x.Fingerprint, x.Masters, len(x.Skipped))
 	for _, a := range slices.Concat(x.Found, x.Silenced) {
 		fmt.Fprintln(&text, a.Rule, a.Subject, a.Severity, a.Early, a.Stale, a.Cause)
 	}

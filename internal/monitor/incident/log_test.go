@@ -49,7 +49,7 @@ func (d *logFixture) see(lasts time.Duration, found, resolved []doctor.Anomaly) 
 	if len(found) > 0 {
 		x.State = "critical"
 	}
-	d.Note(x)
+	d.Record(x)
 	time.Sleep(lasts)
 	_ = d.flush(d.Context()) // the tests read the files
 }
@@ -108,7 +108,7 @@ func TestDoctorThatSeesNothingWatchesNothing(t *testing.T) {
 		withLog(t, 1<<20, func(d *logFixture) {
 			x := Evaluation{Cluster: "/hbase", At: d.began, Expires: d.began.Add(time.Minute)}
 			x.State = "healthy"
-			d.Note(x)
+			d.Record(x)
 			if away {
 				d.Interrupt(d.began)
 			} else {

@@ -23,7 +23,7 @@ const burstInterval = time.Minute
 func Losses(s *hbasemodel.Snapshot, departed []*hbasemodel.Leaver, sessions []*hbasemodel.Session) []*apitypes.Loss {
 	all, open, down := []*apitypes.Loss{}, map[string]*apitypes.Loss{}, serverstate.Down(s)
 	for _, l := range departed {
-		why, key := l.Words(), serverstate.Fate(l)
+		why, key := l.Words(), serverstate.DepartureKey(l)
 		loss := open[key]
 		if loss == nil || loss.Time.Sub(l.Left) > burstInterval {
 			loss = &apitypes.Loss{Until: l.Left, Role: l.Role, Why: why}

@@ -30,7 +30,7 @@ func TestHeadingsSayWhatHappened(t *testing.T) {
 		f, p := quietFacts(t), problem("A5", doctor.Critical, 10, 14)
 		p.Summary = summary
 		f.Problems = []Problem{p}
-		if got := Tell(f).Outages[0].Text; !strings.HasSuffix(got, want) {
+		if got := BuildEventLog(f).Outages[0].Text; !strings.HasSuffix(got, want) {
 			t.Errorf("%q: got the heading %q; want it to end with %q", summary, got, want)
 		}
 	}
@@ -45,11 +45,11 @@ func TestOverviewSumsUpOutagesAndWatchedTime(t *testing.T) {
 		problem("A5", doctor.Critical, -5, 1), problem("M2", doctor.Critical, 52, 54),
 		problem("P3", doctor.Warning, 20, 30),
 	}
-	if got, want := Tell(f).Overview, "2 outages, 3 min in all; 1 warning; watched for 17 of 60 min"; got != want {
+	if got, want := BuildEventLog(f).Overview, "2 outages, 3 min in all; 1 warning; watched for 17 of 60 min"; got != want {
 		t.Errorf("got %q; want %q", got, want)
 	}
 	f.Problems[1].Unseen = true
-	if got := Tell(f); !strings.Contains(got.Overview, "at least 3 min") ||
+	if got := BuildEventLog(f); !strings.Contains(got.Overview, "at least 3 min") ||
 		!strings.Contains(got.Outages[2].Text, "at least 2 min") {
 		t.Errorf("an unseen end: got %q and %q; want lower bounds", got.Overview, got.Outages[2].Text)
 	}
@@ -72,7 +72,7 @@ func TestCauseOfAPauseIsThePause(t *testing.T) {
 		f.Events = []hbasemodel.Event{{Time: minute(13), Kind: hbasemodel.RegionServerRestarted, Server: server}}
 		f.Problems = []Problem{problem("R6", doctor.Warning, 10, 11)}
 		f.Problems[0].Subject = server.String()
-		o := Tell(f).Outages[0]
+		o := BuildEventLog(f).Outages[0]
 		got := fmt.Sprint(o.Text, o.Details)
 		if !strings.Contains(got, want) || !strings.Contains(got, "down for 3 min") || len(o.Entries) != 3 {
 			t.Errorf("got %q and %d entries; want %q, 3 min and 3 entries", got, len(o.Entries), want)
@@ -112,7 +112,7 @@ func crashAt(at int) hbasemodel.Departure {
 func wantOutages(t *testing.T, f *Facts, want ...string) {
 	t.Helper()
 	var got []string
-	for _, o := range Tell(f).Outages {
+	for _, o := range BuildEventLog(f).Outages {
 		got = append(got, fmt.Sprint(o.Text, ". ", o.Details, o.Entries))
 	}
 	hasAll := func(text, parts string) bool {
@@ -184,7 +184,7 @@ func TestRestoreIsNamed(t *testing.T) {
 
 	f = quietFacts(t)
 	f.Members = restore
-	if got := Tell(f); len(got.Outages) > 0 || len(got.Unusual) != 1 || !strings.Contains(got.Unusual[0].Text, named) {
+	if got := BuildEventLog(f); len(got.Outages) > 0 || len(got.Unusual) != 1 || !strings.Contains(got.Unusual[0].Text, named) {
 		t.Errorf("without a departure: got %+v; want no outage, and %q", got, named)
 	}
 }
@@ -199,7 +199,7 @@ func TestOverviewHasUnreadableRows(t *testing.T) {
 		"1 region server failed; 1 warning; not":               serverLeft(t, 1, crashAt(10)),
 		"No outage on record; not":                             serverLeft(t, 1, stop),
 	} {
-		if got := Tell(f).Overview; !strings.HasPrefix(got, want) {
+		if got := BuildEventLog(f).Overview; !strings.HasPrefix(got, want) {
 			t.Errorf("got %q; want it to begin with %q", got, want)
 		}
 	}
@@ -227,11 +227,11 @@ func TestWarningAboutAZnodeNamesItsChanges(t *testing.T) {
 		f, p := quietFacts(t), problem(rule, doctor.Warning, 10, 20)
 		p.Znodes = []string{znode}
 		f.Problems, f.Events = []Problem{p}, []hbasemodel.Event{created(10, "innocent")}
-		f.Strangers = []Change{
+		f.ForeignChanges = []Change{
 			{Time: minute(9), Kind: hbasemodel.ZnodeCreated, Path: "/hbase/x"},
 			{Time: minute(20), Kind: hbasemodel.ZnodeDeleted, Path: "/hbase/x"},
 		}
-		if got := Tell(f).Outages[0].Details[1:]; !slices.Equal(got, want) {
+		if got := BuildEventLog(f).Outages[0].Details[1:]; !slices.Equal(got, want) {
 			t.Errorf("a warning about %s: got %q; want %q", znode, got, want)
 		}
 	}

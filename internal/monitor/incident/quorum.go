@@ -28,7 +28,7 @@ var coveredByEvents = []string{"Q1", "Q2", "Q10"}
 // memberFindings returns the findings about the quorum that have ended. They form no outage, because most harm no
 // client.
 func (f *Facts) memberFindings() (all []event) {
-	for _, p := range f.MemberPast {
+	for _, p := range f.EndedMemberProblems {
 		if p.Severity != doctor.Info && !p.Over.Before(f.From) && !slices.Contains(coveredByEvents, p.Rule) {
 			all = append(all, event{from: p.Since, until: p.Over, row: p.row()})
 		}

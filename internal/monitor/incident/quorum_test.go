@@ -49,7 +49,7 @@ func TestAbsencesOfTooManyServersAreAnOutage(t *testing.T) {
 	} {
 		f := quietFacts(t)
 		f.Members, f.Attendance = c.events, Attendance{"a", c.absences, 3, c.external}
-		eventLog := Tell(f)
+		eventLog := BuildEventLog(f)
 		var page string
 		for _, o := range eventLog.Outages {
 			page += fmt.Sprintln(o.Text, o.Details)
@@ -79,7 +79,7 @@ func TestTroubleOfAMemberIsOneRow(t *testing.T) {
 			{At: minute(0)}, {At: minute(1), Leaders: 1, Away: 1500 * time.Millisecond},
 			{At: minute(2), SlowWrites: 2}, {At: minute(3), SlowWrites: 2}, {At: minute(4), Slow: 1},
 		}}
-		eventLog := Tell(f)
+		eventLog := BuildEventLog(f)
 		var got []string
 		for _, h := range eventLog.Rows {
 			got = append(got, h.Time.Format("04-")+h.Over.Format("04 ")+h.Note)
@@ -98,7 +98,7 @@ func TestLoadsOfMembers(t *testing.T) {
 	} {
 		f := quietFacts(t)
 		f.Loads = loads
-		if got := Tell(f).Normal; !slices.Contains(got, want) {
+		if got := BuildEventLog(f).Normal; !slices.Contains(got, want) {
 			t.Errorf("got %q, want %q among them", got, want)
 		}
 	}
@@ -114,7 +114,7 @@ func TestElectionIsOneRow(t *testing.T) {
 			{Time: minute(1).Add(30 * time.Second), Kind: membership.MemberLeads, Member: "b", LastedMs: 21},
 		}
 		f.Loads = loaded{"b": {{At: minute(1), Leaders: changes}, {At: minute(2)}}}
-		eventLog := Tell(f)
+		eventLog := BuildEventLog(f)
 		var got []string
 		for _, e := range eventLog.Unusual {
 			got = append(append(got, e.Text), e.Details...)

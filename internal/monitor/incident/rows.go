@@ -24,7 +24,7 @@ const maxChangeInterval = time.Second
 
 // rows returns all that happened to the cluster, in chronological order.
 func (f *Facts) rows() []apitypes.DescribedEvent {
-	rows := append(f.eventRows(), slices.Concat(foreignChangeRows(f.Strangers), f.findingRows(), f.troubleRows())...)
+	rows := append(f.eventRows(), slices.Concat(foreignChangeRows(f.ForeignChanges), f.findingRows(), f.troubleRows())...)
 	for n := range rows {
 		rows[n].Cluster = f.Snapshot.Cluster.Parent
 	}
@@ -218,7 +218,7 @@ func Describe(e hbasemodel.Event) apitypes.DescribedEvent {
 		h.Subject = e.Cluster
 	}
 	if e.Cause != "" {
-		h.Tone = toneOf(serverstate.LeaverOf(e))
+		h.Tone = toneOf(serverstate.DepartureOfEvent(e))
 	}
 	if e.Kind == hbasemodel.TableState {
 		h.Words = tableWords(e)
@@ -264,7 +264,7 @@ var targetStates = map[string]string{
 }
 
 // tableWords returns the Words for a change of a table's state. The znode only mirrors that state. So its removal does
-// not count as a drop if the table was in transition, or if the Note shows that a client other than HBase removed it.
+// not count as a drop if the table was in transition, or if the Record shows that a client other than HBase removed it.
 func tableWords(e hbasemodel.Event) string {
 	switch {
 	case e.New == "" && e.Origin.Path != "" && (targetStates[e.Old] != "" || e.Note != ""):

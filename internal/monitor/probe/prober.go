@@ -82,8 +82,8 @@ type Quorum struct {
 	Networks []netip.Prefix
 	// Advice is shown to the operator for a server that hquorum may not call.
 	Advice string
-	// Board shares the results with the other members. It is nil if there can be no other members.
-	Board Board
+	// Notes shares the results with the other members. It is nil if there can be no other members.
+	Notes Notes
 }
 
 // Prober visits servers. Create it with New. Only the goroutine of Run or Once writes its fields.
@@ -141,7 +141,7 @@ func (p *Prober) Run(ctx context.Context, q Quorum) {
 	defer end()
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
-	members := coordinator{board: q.Board}
+	members := coordinator{board: q.Notes}
 	for {
 		select {
 		case record := <-p.results:

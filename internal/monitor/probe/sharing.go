@@ -18,8 +18,8 @@ import (
 // adopt them. A member takes over if no other member has a fresh note. If several do so at once, the one with the
 // lowest ID remains the leader.
 
-// Board is where the members of a quorum leave notes for each other.
-type Board interface {
+// Notes is where the members of a quorum leave notes for each other.
+type Notes interface {
 	// ID returns this member's ID.
 	ID() string
 	// Peers returns the notes on a topic of all other live members, by their ids. A member without a note has nil.
@@ -53,7 +53,7 @@ type resultsNote struct {
 
 // coordinator is one member's state in sharing the checks. It belongs to the Prober's goroutine.
 type coordinator struct {
-	board   Board
+	board   Notes
 	leading bool
 	// visitNotBefore is the earliest time at which this member may visit a server.
 	visitNotBefore time.Time

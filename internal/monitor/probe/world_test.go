@@ -431,7 +431,7 @@ func (w *world) run(member int, networks ...netip.Prefix) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		w.prober(member).Run(ctx, Quorum{
-			Away: func() error { return nil }, Networks: networks, Board: board{w, id},
+			Away: func() error { return nil }, Networks: networks, Notes: board{w, id},
 			Origins: func(context.Context) (all map[hbasemodel.SessionID]netip.Addr) {
 				w.set(func() { all = maps.Clone(w.origins) })
 				return all

@@ -147,7 +147,7 @@ func (a *Pool) Reopen() {
 // cluster returns the clients for a cluster that the model knows, and creates them if needed. The error matches
 // hbasemodel.ErrNoCluster, locate.ErrClosed, or locate.ErrQuorum if the tree has not been read yet.
 func (a *Pool) cluster(parent string) (*cluster, error) {
-	if err := a.quorum.Unseen(); err != nil {
+	if err := a.quorum.ErrIfNotLoaded(); err != nil {
 		return nil, err
 	}
 	if _, err := a.quorum.Cluster(parent); err != nil {

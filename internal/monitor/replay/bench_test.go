@@ -32,7 +32,7 @@ func day(b *testing.B, dir string, end time.Time) {
 	write := func(c record.Change, number int32) {
 		zxid++
 		if zxid%100_000 == 1 {
-			must(persistence.Keep(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) { return zxid - 1, tree.Write(out) }))
+			must(persistence.WriteArchiveSnapshot(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) { return zxid - 1, tree.Write(out) }))
 			if log != nil {
 				must(log.Close())
 			}
@@ -73,7 +73,7 @@ func BenchmarkMoment(b *testing.B) {
 			b.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(b.Context())
-		if err := q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop}); !q.There() {
+		if err := q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop}); !q.ReachedPoint() {
 			b.Fatal(err)
 		}
 	}
@@ -87,7 +87,7 @@ type stopAtPoint struct {
 }
 
 func (r *stopAtPoint) Ready(int64, time.Time) {
-	if r.q.There() {
+	if r.q.ReachedPoint() {
 		r.stop()
 	}
 }

@@ -24,7 +24,7 @@ var _ sourceapi.Historian = (*Quorum)(nil)
 // Changes implements sourceapi.Historian. It reports changes up to the point that q shows, and reads the files
 // again to do so. Call it only after Follow has reached that point.
 func (q *Quorum) Changes(
-	ctx context.Context, of sourceapi.Changed, each func(sourceapi.Change),
+	ctx context.Context, of sourceapi.ChangeFilter, each func(sourceapi.Change),
 ) (since time.Time, err error) {
 	return q.SomeChanges(ctx, of, nil, func(string, *sourceapi.Change) bool { return true }, each)
 }
@@ -32,7 +32,7 @@ func (q *Quorum) Changes(
 // SomeChanges is a cheaper Changes. It first shows each change to selects, with its kind, time and author, and reports
 // it only if that returns true. Unless paths is nil, selects may choose only changes of those znodes.
 func (q *Quorum) SomeChanges(
-	ctx context.Context, of sourceapi.Changed, paths []string,
+	ctx context.Context, of sourceapi.ChangeFilter, paths []string,
 	selects func(path string, c *sourceapi.Change) bool, each func(sourceapi.Change),
 ) (since time.Time, err error) {
 	if err := znode.Path(of.Path).Validate(); err != nil {
@@ -130,7 +130,7 @@ type changeReader struct {
 	departures   map[record.Ephemeral]*record.Departure
 	lastReported znode.Zxid // the last transaction reported, so that none is reported twice
 	since        time.Time  // the reports are complete from this time on
-	of           sourceapi.Changed
+	of           sourceapi.ChangeFilter
 	selects      func(path string, c *sourceapi.Change) bool
 	each         func(sourceapi.Change)
 	change       sourceapi.Change // the one that is being reported
@@ -224,7 +224,7 @@ func (h *changeReader) ownedZnode(id znode.SessionID) *hbasemodel.Znode {
 	}
 	var first znode.Path
 	for p := range h.tree.Ephemerals(id) {
-		if (first == "" || p < first) && znodepaths.Noted(string(p), h.o.Roots) {
+		if (first == "" || p < first) && znodepaths.IsServerZnode(string(p), h.o.Roots) {
 			first = p
 		}
 	}
@@ -246,7 +246,7 @@ func (h *changeReader) forgetOwners(changes []datatree.Change) {
 		if n == nil {
 			n = h.tree.Node(c.Path)
 		}
-		if n != nil && n.Owner.Kind() == znode.Ephemeral && znodepaths.Noted(string(c.Path), h.o.Roots) {
+		if n != nil && n.Owner.Kind() == znode.Ephemeral && znodepaths.IsServerZnode(string(c.Path), h.o.Roots) {
 			delete(h.owners, n.Owner.Session())
 		}
 	}
@@ -262,7 +262,7 @@ func (h *changeReader) Holds(p znode.Path, ephemeral bool) datatree.Extent {
 	switch {
 	case h.needsDetails(p) && (ephemeral || h.changing == nil || h.changing.has(p)):
 		return datatree.Full
-	case ephemeral && znodepaths.Noted(string(p), h.o.Roots):
+	case ephemeral && znodepaths.IsServerZnode(string(p), h.o.Roots):
 		return datatree.Full
 	case ephemeral && h.wants(p), h.ancestors[p]:
 		return datatree.Stub

@@ -40,7 +40,7 @@ func TestNoFilesEndAServer(t *testing.T) {
 			_ = q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop})
 			stop()
 			for _, path := range []string{"/", "/hbase", ""} {
-				_, _ = q.Changes(t.Context(), sourceapi.Changed{Path: path, Below: true}, func(sourceapi.Change) {})
+				_, _ = q.Changes(t.Context(), sourceapi.ChangeFilter{Path: path, Below: true}, func(sourceapi.Change) {})
 			}
 			_ = q.Was(t.Context(), second(random.IntN(20)), hbasemodel.New(hbasemodel.Options{}))
 			_, _ = q.Sessions(t.Context())
@@ -58,7 +58,7 @@ func damagedHistory(t *testing.T, random *rand.Rand) (dir string) {
 	paths := []znode.Path{"/", "", "hbase", "//", "/hbase", "/hbase/rs", "/hbase/rs/", "/hbase/master", "/hbase/rs/a,1,2", "/zookeeper", "/\x00"}
 	tree := datatree.New()
 	for first := znode.Zxid(0); first < 20; first += 5 {
-		must(t, persistence.Keep(dir, first, func(w io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(w) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(w io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(w) }))
 		log, err := persistence.NewLog(dir, 0, first+1)
 		must(t, err)
 		for zxid := first + 1; zxid <= first+5; zxid++ {
@@ -107,7 +107,7 @@ func TestPurgedMeanwhile(t *testing.T) {
 	must(t, err)
 	q.end, q.last = second(72), 12
 	ask := func() (paths []string) {
-		_, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: began},
+		_, err := q.Changes(t.Context(), sourceapi.ChangeFilter{Path: "/", Below: true, Since: began},
 			func(c sourceapi.Change) { paths = append(paths, c.After.Path) })
 		must(t, err)
 		return paths

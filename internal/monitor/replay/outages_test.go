@@ -34,7 +34,7 @@ func historyWithGap(t *testing.T) (dir string) {
 	}
 	write := func(first znode.Zxid, all ...*datatree.Txn) {
 		t.Helper()
-		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) {
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) {
 			return tree.Zxid, tree.Write(out)
 		}))
 		log, err := persistence.NewLog(dir, 0, first)
@@ -77,7 +77,7 @@ func TestHistoryLacksOnlyTheChangesDuringAnOutage(t *testing.T) {
 	}
 	q.end, q.last = second(72), 12
 	var made []string
-	if _, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: began},
+	if _, err := q.Changes(t.Context(), sourceapi.ChangeFilter{Path: "/", Below: true, Since: began},
 		func(c sourceapi.Change) { made = append(made, c.After.Path) }); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestReplayReportsTheOutagesBeforeThePoint(t *testing.T) {
 		must(t, err)
 		ctx, stop := context.WithCancel(t.Context())
 		sink := &outageSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
-		if err := q.Follow(ctx, sink); !q.There() {
+		if err := q.Follow(ctx, sink); !q.ReachedPoint() {
 			t.Fatal(err)
 		}
 		if fmt.Sprint(sink.all) != fmt.Sprint(want) {
@@ -181,7 +181,7 @@ func TestEarlierDeparturesKeepTheirDetails(t *testing.T) {
 	must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
 	sink := &departureSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
-	if err := q.Follow(ctx, sink); !q.There() {
+	if err := q.Follow(ctx, sink); !q.ReachedPoint() {
 		t.Fatal(err)
 	}
 	if len(sink.all) != 1 || sink.all[0].Connection != hbasemodel.ConnectionEnded ||
@@ -214,7 +214,7 @@ func TestChangesAreCompleteOnlyAfterAnUnexplainedGap(t *testing.T) {
 		q, err := New(Options{Dir: dir})
 		must(t, err)
 		q.end, q.last = second(72), 12
-		all := sourceapi.Changed{Path: "/", Below: true, Since: began}
+		all := sourceapi.ChangeFilter{Path: "/", Below: true, Since: began}
 		since, err := q.Changes(t.Context(), all, func(sourceapi.Change) {})
 		if err != nil || !since.Equal(c.since) {
 			t.Errorf("%s: since %v, %v, want %v", name, since, err, c.since)
@@ -232,7 +232,7 @@ func threeRuns(t *testing.T) (dir string) {
 		tree.Apply(created(1+zxid, int(1+zxid)))
 	}
 	for _, first := range []znode.Zxid{10, 20, 30} {
-		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) {
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) {
 			return tree.Zxid, tree.Write(out)
 		}))
 		log, err := persistence.NewLog(dir, 0, first)
@@ -274,7 +274,7 @@ func TestAfterPowerCuts(t *testing.T) {
 				must(t, err)
 				q.end, q.last = second(40), 40
 				var last int64
-				all := sourceapi.Changed{Path: "/", Below: true, Since: began}
+				all := sourceapi.ChangeFilter{Path: "/", Below: true, Since: began}
 				_, err = q.Changes(t.Context(), all, func(c sourceapi.Change) { last = c.Zxid })
 				if err != nil || last != 40 {
 					t.Errorf("got changes up to %d and %v; want them up to 40", last, err)

@@ -101,7 +101,7 @@ func (p *publisher) publish(changes []datatree.Change) {
 
 func (p *publisher) publishDepartures(changes []datatree.Change) {
 	for i := range changes {
-		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && znodepaths.Noted(string(c.Path), p.roots) {
+		if c := &changes[i]; c.Why != nil && p.follows(c.Path) && znodepaths.IsServerZnode(string(c.Path), p.roots) {
 			p.publishDeparture(departureOf(*c, p.departures))
 		}
 	}

@@ -89,8 +89,8 @@ func (q *Quorum) Now() time.Time {
 	return q.now
 }
 
-// There reports whether Follow has reached the point in time.
-func (q *Quorum) There() bool {
+// ReachedPoint reports whether Follow has reached the point in time.
+func (q *Quorum) ReachedPoint() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.reachedPoint
@@ -124,8 +124,8 @@ func (q *Quorum) CompleteSince() time.Time {
 	return q.completeSince
 }
 
-// Logbook implements incident.LogHolder.
-func (q *Quorum) Logbook() *incident.FindingLog {
+// FindingLog implements incident.LogHolder.
+func (q *Quorum) FindingLog() *incident.FindingLog {
 	return incident.NewFindingLog(incident.LogOptions{Dir: q.o.historyDir()})
 }
 
@@ -159,7 +159,7 @@ func (q *Quorum) read(ctx context.Context, path string, whole bool) (hbasemodel.
 	if err := p.Validate(); err != nil {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%q: %w: %w", path, hbasemodel.ErrBadPath, err)
 	}
-	if !q.There() {
+	if !q.ReachedPoint() {
 		return hbasemodel.Znode{}, nil, fmt.Errorf("%s: %w yet: the files are being read", path, hbasemodel.ErrNotTold)
 	}
 	n, names, held := q.lookUp(p, whole)

@@ -258,7 +258,7 @@ func (r *reading) apply(ctx context.Context, tree *datatree.Tree, each func(*dat
 	}
 	switch {
 	case tree.Zxid >= r.last:
-	case tree.IsPart():
+	case tree.HasScope():
 		err = r.files.Scan(tree.Zxid, datatree.Everything, step)
 	default:
 		err = r.files.ReadAfter(tree.Zxid, step)
@@ -318,7 +318,7 @@ func snapshotTime(files *persistence.Archive, tree *datatree.Tree) time.Time {
 	if at := timeOfFirstTxn(files, tree.Zxid); !at.IsZero() {
 		return at
 	}
-	return time.UnixMilli(tree.Written()) // the log of that time is gone
+	return time.UnixMilli(tree.LastWriteTime()) // the log of that time is gone
 }
 
 // branches opens the files that were abandoned when the tree went back, oldest first, and then the current ones.

@@ -55,7 +55,7 @@ func files(t *testing.T, first znode.Zxid) (dir string) {
 		}
 	}
 	must(t, log.Close())
-	must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+	must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
 	return dir
 }
 
@@ -100,7 +100,7 @@ func restarted(t *testing.T, starts ...int) (dir string) {
 	for _, at := range starts {
 		tree.Apply(created(tree.Zxid+1, at))
 		first := tree.Zxid
-		must(t, persistence.Keep(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
 		log, err := persistence.NewLog(dir, 0, first)
 		must(t, err)
 		change := created(first+1, at+1)
@@ -136,7 +136,7 @@ func restoredTwice(t *testing.T) (dir string) {
 		at := 100 * (i + 1)
 		tree, _, err := Tree(t.Context(), Options{Dir: dir, At: Point{Zxid: zxid}})
 		must(t, errors.Join(err, persistence.AbandonAfter(dir, zxid)))
-		must(t, persistence.Keep(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
 		log, err := persistence.NewLog(dir, 0, zxid)
 		must(t, err)
 		first := &datatree.Txn{Zxid: zxid, Time: second(at).UnixMilli()}
@@ -165,7 +165,7 @@ func TestEveryBranchIsReadable(t *testing.T) {
 	must(t, err)
 	q.end, q.last = second(210), 3
 	var got []string
-	since, err := q.Changes(t.Context(), sourceapi.Changed{Path: "/", Below: true, Since: second(5)},
+	since, err := q.Changes(t.Context(), sourceapi.ChangeFilter{Path: "/", Below: true, Since: second(5)},
 		func(c sourceapi.Change) { got = append(got, c.After.Path) })
 	if want := []string{"/5", "/11", "/12", "/4", "/3"}; !slices.Equal(got, want) || !since.Equal(second(5)) {
 		t.Errorf("Changes = %q since %v, %v; want %q since %v", got, since, err, want, second(5))
@@ -178,7 +178,7 @@ func TestReplayBeginsInEarlierBranches(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	sink := &outageSink{stopAtPoint: stopAtPoint{&sourcetest.Mirror{}, q, stop}}
 	err = q.Follow(ctx, sink)
-	if !q.There() || len(sink.all) != 3 {
+	if !q.ReachedPoint() || len(sink.all) != 3 {
 		t.Errorf("got the outages %v, %v; want one before the restores, and one for each", sink.all, err)
 	}
 }

@@ -66,7 +66,7 @@ func (q *Quorum) replaySince(
 		}
 		from = within
 	}
-	keptSince := slices.MinFunc([]time.Time{since, r.end.Add(-cmp.Or(q.o.KeepDepartures, record.KeepDepartures))},
+	keptSince := slices.MinFunc([]time.Time{since, r.end.Add(-cmp.Or(q.o.KeepDepartures, record.DepartureRetention))},
 		time.Time.Compare)
 	left := r.departures(keptSince)
 	var failed error // the error with the previous snapshot

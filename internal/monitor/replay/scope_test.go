@@ -111,11 +111,11 @@ func follow(ctx context.Context, q *Quorum) (*states, error) {
 	defer stop()
 	s := newStates(q.o, q.Now)
 	s.ready = func() {
-		if q.There() {
+		if q.ReachedPoint() {
 			stop()
 		}
 	}
-	if err := q.Follow(ctx, s); !q.There() {
+	if err := q.Follow(ctx, s); !q.ReachedPoint() {
 		return nil, err
 	}
 	return s, nil
@@ -199,7 +199,7 @@ func (h *randomHistory) checkReads(t *testing.T, q *Quorum) {
 }
 
 func (h *randomHistory) checkChanges(t *testing.T, q *Quorum) {
-	of := sourceapi.Changed{
+	of := sourceapi.ChangeFilter{
 		Path: string(pick(h.Rand, pick(h.Rand, everyPath()...), "/", "/app")), Below: h.IntN(4) > 0,
 		Since: timeOf(znode.Zxid(h.IntN(int(q.last)))),
 	}
@@ -263,7 +263,7 @@ func TestReadingEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	zxids := map[int64]bool{}
-	_, err = q.Changes(ctx, sourceapi.Changed{Path: "/", Below: true}, func(c sourceapi.Change) {
+	_, err = q.Changes(ctx, sourceapi.ChangeFilter{Path: "/", Below: true}, func(c sourceapi.Change) {
 		zxids[c.Zxid] = true
 		cancel()
 	})
@@ -299,7 +299,7 @@ func newRandomHistory(t *testing.T, seed uint64) *randomHistory {
 	h := &randomHistory{Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), tree: datatree.New()}
 	for range 3 {
 		last := h.tree.Zxid
-		must(t, persistence.Keep(h.dir, last, func(out io.Writer) (znode.Zxid, error) {
+		must(t, persistence.WriteArchiveSnapshot(h.dir, last, func(out io.Writer) (znode.Zxid, error) {
 			return last, h.tree.Write(out)
 		}))
 		log, err := persistence.NewLog(h.dir, 0, last+1)

@@ -76,16 +76,16 @@ func Restored(l *hbasemodel.Leaver) bool {
 	return l.Cause == hbasemodel.CauseShimDied && l.EndedBy != ""
 }
 
-// EndOf returns the departure with which a master's term ended.
-func EndOf(t *hbasemodel.Term) *hbasemodel.Leaver {
+// DepartureOfTerm returns the departure with which a master's term ended.
+func DepartureOfTerm(t *hbasemodel.Term) *hbasemodel.Leaver {
 	return &hbasemodel.Leaver{
 		Role: hbasemodel.RoleMaster, Server: t.Server, Explanation: t.Explanation,
 		Departure: hbasemodel.Departure{Left: t.Until, Cause: t.Cause, Crashed: t.Crashed},
 	}
 }
 
-// LeaverOf reconstructs a departed server from the event of its departure.
-func LeaverOf(e hbasemodel.Event) *hbasemodel.Leaver {
+// DepartureOfEvent reconstructs a departed server from the event of its departure.
+func DepartureOfEvent(e hbasemodel.Event) *hbasemodel.Leaver {
 	l := &hbasemodel.Leaver{Role: hbasemodel.RoleRegionServer}
 	l.Cause, l.Crashed, l.Exit = e.Cause, e.Crashed, e.Exit
 	switch at := e.Origin.Path; {
@@ -100,8 +100,8 @@ func LeaverOf(e hbasemodel.Event) *hbasemodel.Leaver {
 // variableWords matches the words that differ between servers that abort for one reason, such as names of regions.
 var variableWords = regexp.MustCompile(`\S*\d\S*`)
 
-// Fate returns a key that is equal for servers of one role that left for the same reason.
-func Fate(l *hbasemodel.Leaver) string {
+// DepartureKey returns a key that is equal for servers of one role that left for the same reason.
+func DepartureKey(l *hbasemodel.Leaver) string {
 	reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
 	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), Restored(l),
 		variableWords.ReplaceAllString(reason, ""))

@@ -171,16 +171,16 @@ func Serves(m *hbasemodel.MetaLocation) bool {
 	return (m.ServerLives || m.ServerUnknown) && m.State == payload.RegionOpen
 }
 
-// Casual reports whether a refused login may have come from a port scanner: the client has presented neither
+// MayBeScanner reports whether a refused login may have come from a port scanner: the client has presented neither
 // credentials nor a session, and has not kept trying.
-func Casual(r hbasemodel.RefusedLogin) bool {
+func MayBeScanner(r hbasemodel.RefusedLogin) bool {
 	const minAttempts, minTime = 10, 30 * time.Second
 	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
 }
 
-// Unread describes which znodes of a cluster could not be read, and which login would help. It returns "" if all were
+// DescribeUnread describes which znodes of a cluster could not be read, and which login would help. It returns "" if all were
 // read.
-func Unread(c *hbasemodel.Cluster) string {
+func DescribeUnread(c *hbasemodel.Cluster) string {
 	switch {
 	case len(c.Hidden) == 0 && c.Withheld:
 		return "Names from HBase's own servers are " + textfmt.HiddenFromVisitors + "; " + textfmt.VisitorAdvice()

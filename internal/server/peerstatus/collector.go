@@ -80,7 +80,7 @@ type Collector struct {
 	watches  cache[*hbasemodel.Watches]
 
 	// Only the goroutine that calls poll uses these fields.
-	race   memberstatus.Race
+	race   memberstatus.AsideTracker
 	posted bool // this server's announcement is believed to be in the store
 
 	// mu guards the fields below, and the values in peers.
@@ -149,7 +149,7 @@ func (c *Collector) Run(ctx context.Context) {
 
 // poll asks the other servers for their reports.
 func (c *Collector) poll(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.ResponseTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -310,7 +310,7 @@ func (c *Collector) describeMember(polled member.PeerState, own membership.Membe
 		last = o.lastReport.Member
 		r = o.lastReport.evidence(now.Sub(o.lastReportAt), !o.lastReportAt.After(o.lastFailureAt))
 	}
-	m, condition := last, polled.Judge(r)
+	m, condition := last, polled.Evaluate(r)
 	if condition.State == membership.Down || condition.Has(membership.MissedRound) {
 		m = membership.Member{Role: membership.MemberFollower, Since: polled.Since, Problem: last.Problem}
 	}
@@ -381,8 +381,8 @@ func (c *Collector) presumeAnnouncements(members []member.PeerState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {
-		if m.Greeting != nil && !m.Self && c.peers[m.Name] == nil {
-			presumed := announcement{Name: m.Name, Address: m.Greeting.Own()}
+		if m.Handshake != nil && !m.Self && c.peers[m.Name] == nil {
+			presumed := announcement{Name: m.Name, Address: m.Handshake.Own()}
 			c.peers[m.Name] = &peer{announcement: presumed, lastFailureAt: time.Now()}
 		}
 	}
@@ -412,19 +412,19 @@ func (c *Collector) compareDelays(reports map[string]report) {
 			serving = append(serving, *r.Delays)
 		}
 	}
-	why := c.race.Round(c.delays(), serving, size)
+	why := c.race.Evaluate(c.delays(), serving, size)
 	c.o.Server.StepAside(why)
 	if why != nil && c.poller.Quorum != nil {
 		c.poller.Quorum.Resign()
 	}
 }
 
-// unreached returns the servers that have been missing for longer than timeouts.Evidence.
+// unreached returns the servers that have been missing for longer than timeouts.ResponseTTL.
 func (c *Collector) unreached(now time.Time) (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(c.peers)) {
-		if missed := c.peers[name].missingSince; !missed.IsZero() && now.Sub(missed) > timeouts.Evidence {
+		if missed := c.peers[name].missingSince; !missed.IsZero() && now.Sub(missed) > timeouts.ResponseTTL {
 			names = append(names, name)
 		}
 	}
@@ -439,7 +439,7 @@ func (c *Collector) markPartitions(m *membership.Membership, now time.Time) {
 	steady := func(member membership.Member) bool {
 		o := c.peers[member.Name]
 		return member.Up && o != nil && !member.Condition.Has(membership.MissedRound) &&
-			now.Sub(o.lastFailureAt) > timeouts.Evidence
+			now.Sub(o.lastFailureAt) > timeouts.ResponseTTL
 	}
 	reduced := min(m.Survives, max(m.Survives-1, 0))
 	for i, from := range m.Members {

@@ -46,9 +46,9 @@ func TestViewOfAnotherMember(t *testing.T) {
 				" (upgrade all members to " + version.Oldest + " first, or stop all members)"}},
 		"down": {member.PeerState{Problem: "does not answer"}, reported(aside, 0, s),
 			shown{problem: "does not answer"}},
-		"a hung disk": {member.PeerState{Greeting: &bootstrap.Handshake{Flush: time.Minute}}, reported(aside, 0, s),
+		"a hung disk": {member.PeerState{Handshake: &bootstrap.Handshake{Flush: time.Minute}}, reported(aside, 0, s),
 			shown{true, true, "is slow", "disk", 1}},
-		"a locked database": {member.PeerState{Greeting: &bootstrap.Handshake{Locked: time.Minute}},
+		"a locked database": {member.PeerState{Handshake: &bootstrap.Handshake{Locked: time.Minute}},
 			reported(aside, 0, s), shown{true, false, "hangs, because its database is locked", "database", 1}},
 	} {
 		c.polled.Name = "b"
@@ -92,7 +92,7 @@ func TestRestartedServerIsKnownByItsNewAnnouncement(t *testing.T) {
 func TestPresumedAnnouncementYieldsToARealOne(t *testing.T) {
 	c := &Collector{o: Options{Name: "a"}, peers: map[string]*peer{}, names: map[string]string{}}
 	members := []member.PeerState{
-		{Member: bootstrap.Member{Name: "b"}, Greeting: &bootstrap.Handshake{URL: "https://b:2380"}},
+		{Member: bootstrap.Member{Name: "b"}, Handshake: &bootstrap.Handshake{URL: "https://b:2380"}},
 		{Member: bootstrap.Member{Name: "down"}},
 	}
 	if c.presumeAnnouncements(members); len(c.peers) != 1 || c.peers["b"].Address != "b:2380" {

@@ -64,7 +64,7 @@ func (s *eventLog) revision() store.Revision {
 // Events implements monitor.PeerStatus. Without a majority, it returns the events that it read last.
 func (c *Collector) Events() []membership.MemberEvent {
 	if c.o.Server.Current() == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), timeouts.Answer)
+		ctx, cancel := context.WithTimeout(context.Background(), timeouts.ResponseTimeout)
 		defer cancel()
 		_, _, _ = c.readEventLog(ctx)
 	}
@@ -156,7 +156,7 @@ func (o *observer) observe(now time.Time, works, leads bool, m *membership.Membe
 	// A server that was cut off has seen an outage that did not happen. It is not the leader right afterwards, so a
 	// follower drops its outages after a short time.
 	o.outages = slices.DeleteFunc(o.outages, func(e membership.MemberEvent) bool {
-		return !leads && now.Sub(endOf(e)) > timeouts.Answer
+		return !leads && now.Sub(endOf(e)) > timeouts.ResponseTimeout
 	})
 	if works && len(o.outages) == 0 {
 		o.downEvents = nil
@@ -294,7 +294,7 @@ func (c *Collector) appendEvent(ctx context.Context, event membership.MemberEven
 func (c *Collector) appendEvents(
 	ctx context.Context, news func(logged []membership.MemberEvent, ids map[string]string) []membership.MemberEvent,
 ) error {
-	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.ResponseTimeout)
 	defer cancel()
 	logged, rev, err := c.readEventLog(ctx)
 	if err != nil {
@@ -379,7 +379,7 @@ func (c *Collector) factsOf(polled []member.PeerState) map[string]memberFacts {
 	for _, p := range polled {
 		o := c.peers[p.Label()]
 		f := memberFacts{id: p.ID, present: p.Problem == "", recordsStops: o != nil && !o.lastReportAt.IsZero()}
-		if g := p.Greeting; g != nil {
+		if g := p.Handshake; g != nil {
 			if f.replaced = g.Replaced; g.ID != p.ID { // wait for the new process's handshake
 				f.id = ""
 			}
@@ -412,7 +412,7 @@ func memberChange(
 		return e, e.Replaced
 	}
 	// The leader can notice a quick restart only after the next member has stopped, as if both had been down at once.
-	if down.Stopped && !e.Replaced && m.Since.After(down.Time) && now.Sub(m.Since) < timeouts.Evidence {
+	if down.Stopped && !e.Replaced && m.Since.After(down.Time) && now.Sub(m.Since) < timeouts.ResponseTTL {
 		e.Time = m.Since
 	}
 	e.LastedMs = max(e.Time.Sub(down.Time).Milliseconds(), 0) // the clocks may differ
@@ -421,7 +421,7 @@ func memberChange(
 
 // starting reports whether a member that does not count as up may only need a moment to have its tree confirmed.
 func starting(m membership.Member, f memberFacts, now time.Time) bool {
-	return !m.Up && f.present && now.Sub(m.Since) < timeouts.Evidence
+	return !m.Up && f.present && now.Sub(m.Since) < timeouts.ResponseTTL
 }
 
 // losses returns the logged events about lost writes, followed by the losses that only the members' handshakes report.
@@ -432,7 +432,7 @@ func losses(logged []membership.MemberEvent, polled []member.PeerState, now time
 		}
 	}
 	for _, p := range polled {
-		if g := p.Greeting; g != nil && g.Lost != nil && !containsLoss(all, *g.Lost) {
+		if g := p.Handshake; g != nil && g.Lost != nil && !containsLoss(all, *g.Lost) {
 			all = append(all, membership.MemberEvent{
 				Time: now, Kind: membership.MemberLost, Member: p.Label(), From: g.Lost.From, To: g.Lost.To,
 			})

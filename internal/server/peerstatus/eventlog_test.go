@@ -141,7 +141,7 @@ func TestHandshakesYieldEventsForReplacementAndLoss(t *testing.T) {
 			Reason: "it came back without its data",
 		}}},
 	} {
-		polled := []member.PeerState{{Member: bootstrap.Member{ID: c.greeting.ID, Name: "b"}, Greeting: &c.greeting}}
+		polled := []member.PeerState{{Member: bootstrap.Member{ID: c.greeting.ID, Name: "b"}, Handshake: &c.greeting}}
 		m := &membership.Membership{
 			Members: []membership.Member{{Name: "b", Up: true, Since: at(c.started)}},
 			Losses:  losses(logged, polled, at(c.now)),

@@ -102,7 +102,7 @@ func (c *Collector) serve(ctx context.Context) {
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.o.trust().QuestionConfig() },
 	}
 	server := &http.Server{
-		Handler: mux, ReadHeaderTimeout: timeouts.Answer, IdleTimeout: time.Minute,
+		Handler: mux, ReadHeaderTimeout: timeouts.ResponseTimeout, IdleTimeout: time.Minute,
 		ErrorLog: log.New(io.Discard, "", 0),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
@@ -168,7 +168,7 @@ func askAll[A any](ctx context.Context, c *Collector, path string) map[string]A 
 
 // AskAll is like askAll, for a path of Options.Routes whose handler needs up to extra time.
 func AskAll[A any](ctx context.Context, c *Collector, path string, extra time.Duration) map[string]A {
-	ctx, cancel := context.WithTimeout(ctx, timeouts.Answer+extra)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.ResponseTimeout+extra)
 	defer cancel()
 	answers := map[string]A{}
 	var mu sync.Mutex

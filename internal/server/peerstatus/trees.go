@@ -75,7 +75,7 @@ func (c *Collector) serveTree(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 		t.Digest, _ = server.Replica().DigestAt(znode.Zxid(zxid))
-		if server.Replica().Forgot(znode.Zxid(zxid)) { // the requester may just be lagging
+		if server.Replica().DigestExpired(znode.Zxid(zxid)) { // the requester may just be lagging
 			return t, errors.New("this member cannot tell: it keeps no digest that old")
 		}
 		c.tree.mu.Lock()
@@ -140,7 +140,7 @@ func (s *treeState) update(h treeRound, now time.Time) error {
 	case objector != "":
 		s.objectedAt, s.objection = now, objectionOf(objector, h.own, h.answers[objector])
 		s.objections++
-	case now.Sub(s.objectedAt) > timeouts.Evidence:
+	case now.Sub(s.objectedAt) > timeouts.ResponseTTL:
 		s.objections = 0
 	}
 	if s.objections < maxObjections {
@@ -162,5 +162,5 @@ func objectionOf(name string, own record.Digest, t treeResponse) error {
 func (s *treeState) isConfirmed(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return now.Sub(s.confirmedAt) <= timeouts.Evidence
+	return now.Sub(s.confirmedAt) <= timeouts.ResponseTTL
 }

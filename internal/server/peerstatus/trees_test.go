@@ -59,7 +59,7 @@ func TestMemberStopsOnlyWhileTheQuorumsTreeDiffers(t *testing.T) {
 		if proven != c.proven || (got == "") != (c.stops == "") || !strings.Contains(got, c.stops) {
 			t.Errorf("%s: got proven %t and %q; want %t and %q", c.name, proven, got, c.proven, c.stops)
 		}
-		if err := s.update(roundOf("", nil), at(maxObjections).Add(timeouts.Evidence)); err != nil {
+		if err := s.update(roundOf("", nil), at(maxObjections).Add(timeouts.ResponseTTL)); err != nil {
 			t.Errorf("%s: got %v after the objections have ended; want it to serve", c.name, err)
 		}
 	}

@@ -65,7 +65,7 @@ func sample(t *testing.T) (*memstore.Store, *checksum.Store, *writer) {
 	raw, w := memstore.New(), &writer{t: t}
 	st := checksum.New(raw)
 	w.write(st, put(record.MetaKey, "meta"), put(record.PageKey(1), "page"), put(record.LogKey(1), "old record"))
-	w.write(st, put(record.LogKey(2), "record"), put(record.OfficeKey("/hbase/master", 2), "office"), del(record.LogKey(1)))
+	w.write(st, put(record.LogKey(2), "record"), put(record.RegistrationKey("/hbase/master", 2), "office"), del(record.LogKey(1)))
 	return raw, st, w
 }
 
@@ -121,7 +121,7 @@ func TestMixedWriters(t *testing.T) {
 			}
 			by := rng.IntN(len(writers))
 			if rng.IntN(5) == 0 { // a put without the head, as during a move from ZooKeeper
-				office := store.Txn{Ops: []store.Op{put(record.OfficeKey("/rs/a", znode.Zxid(rng.Int())), "")}}
+				office := store.Txn{Ops: []store.Op{put(record.RegistrationKey("/rs/a", znode.Zxid(rng.Int())), "")}}
 				if _, err := writers[by].Commit(t.Context(), office); err != nil {
 					t.Fatal(err)
 				}

@@ -62,7 +62,7 @@ func covered(key store.Key) bool {
 		return k == record.HeadKey || k == record.MetaKey
 	}
 	return strings.HasPrefix(k, record.LogPrefix) || strings.HasPrefix(k, record.PagePrefix) ||
-		strings.HasPrefix(k, record.OfficePrefix+"/")
+		strings.HasPrefix(k, record.RegistrationPrefix+"/")
 }
 
 // sumOf returns the checksum of a key with its value.

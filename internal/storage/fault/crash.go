@@ -35,7 +35,7 @@ func (c Crash) Advise(dir string) error {
 	switch {
 	case mentions(syscall.ENOSPC), mentions(syscall.EDQUOT):
 		return fmt.Errorf("%w: the disk that holds %s is full: free at least %d MiB there, and start again",
-			ErrDir, cmp.Or(c.Journal, dir), LeastRoom>>20)
+			ErrDir, cmp.Or(c.Journal, dir), MinFreeBytes>>20)
 	case c.Journal != "":
 		return fmt.Errorf("%w: the disk that holds the journal in %s fails (%w): repair it and start again; "+
 			"if it is lost, start once with --restored and another --journal-dir, "+

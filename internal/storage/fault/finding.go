@@ -11,11 +11,11 @@ type Verdict string
 
 // Package backend exports these verdicts under the same names, and documents them.
 const (
-	Good    Verdict = "ok"
-	Around  Verdict = "worked around"
-	Unknown Verdict = "not known"
-	Risky   Verdict = "risky"
-	Refused Verdict = "refused"
+	Good         Verdict = "ok"
+	WorkedAround Verdict = "worked around"
+	Unknown      Verdict = "not known"
+	Risky        Verdict = "risky"
+	Refused      Verdict = "refused"
 )
 
 // Finding is the result of one check.

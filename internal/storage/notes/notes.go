@@ -4,7 +4,7 @@
 // information that a record of the log cannot. Notes are not ordered with respect to the tree, and nothing that clients
 // see may depend on them.
 //
-// A Board learns the notes from the server's calls to Load and Watch, so those must go through it. All methods are safe
+// A Cache learns the notes from the server's calls to Load and Watch, so those must go through it. All methods are safe
 // for concurrent use. The package starts no goroutines.
 package notes
 
@@ -19,8 +19,8 @@ import (
 
 const prefix = "m/note/"
 
-// Board wraps a store, and remembers the notes that pass through Load and Watch.
-type Board struct {
+// Cache wraps a store, and remembers the notes that pass through Load and Watch.
+type Cache struct {
 	store.Store
 
 	mu        sync.Mutex // guards the remaining fields
@@ -50,13 +50,13 @@ func (n notes) apply(e store.Event) bool {
 	return true
 }
 
-// New returns a Board on st. It is empty until the first Load.
-func New(st store.Store) *Board {
-	return &Board{Store: st, notes: notes{}, changed: make(chan struct{})}
+// New returns a Cache on st. It is empty until the first Load.
+func New(st store.Store) *Cache {
+	return &Cache{Store: st, notes: notes{}, changed: make(chan struct{})}
 }
 
 // Load implements store.Store.
-func (b *Board) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
+func (b *Cache) Load(ctx context.Context, each func(store.KV) error) (store.Revision, error) {
 	found := notes{}
 	rev, err := b.Store.Load(ctx, func(kv store.KV) error {
 		found.apply(store.Event{Key: kv.Key, Value: kv.Value})
@@ -73,14 +73,14 @@ func (b *Board) Load(ctx context.Context, each func(store.KV) error) (store.Revi
 }
 
 // Watch implements store.Store.
-func (b *Board) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
+func (b *Cache) Watch(ctx context.Context, from store.Revision, emit func(store.Change) error) error {
 	return b.Store.Watch(ctx, from, func(c store.Change) error {
 		b.apply(c)
 		return emit(c)
 	})
 }
 
-func (b *Board) apply(c store.Change) {
+func (b *Cache) apply(c store.Change) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range c.Events {
@@ -90,13 +90,13 @@ func (b *Board) apply(c store.Change) {
 	}
 }
 
-func (b *Board) notifyChanged() {
+func (b *Cache) notifyChanged() {
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
 // Changed returns a channel that is closed at the next change of a note.
-func (b *Board) Changed() <-chan struct{} {
+func (b *Cache) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.changed
@@ -123,7 +123,7 @@ func (t Topic[T]) Decode(kv store.KV) (note T, ok bool) {
 }
 
 // Get returns a note. ok is false if the note does not exist or cannot be decoded.
-func (t Topic[T]) Get(b *Board, name string) (note T, ok bool) {
+func (t Topic[T]) Get(b *Cache, name string) (note T, ok bool) {
 	b.mu.Lock()
 	value, there := b.notes[string(t)][name]
 	b.mu.Unlock()
@@ -132,7 +132,7 @@ func (t Topic[T]) Get(b *Board, name string) (note T, ok bool) {
 }
 
 // All returns the topic's notes by name, omitting those that cannot be decoded.
-func (t Topic[T]) All(b *Board) map[string]T {
+func (t Topic[T]) All(b *Cache) map[string]T {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := map[string]T{}
@@ -146,7 +146,7 @@ func (t Topic[T]) All(b *Board) map[string]T {
 }
 
 // Names returns the names of the topic's notes. Unlike All, it decodes nothing.
-func (t Topic[T]) Names(b *Board) map[string]bool {
+func (t Topic[T]) Names(b *Cache) map[string]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	names := make(map[string]bool, len(b.notes[string(t)]))

@@ -65,8 +65,8 @@ func ParseEphemeral(key string) (s Ephemeral, ok bool) {
 	return Ephemeral{Session: znode.SessionID(id), Since: int64(since), Path: znode.Path(key[pathStart:])}, true
 }
 
-// KeepDepartures is how long departures are remembered by default.
-const KeepDepartures = 7 * 24 * time.Hour
+// DepartureRetention is how long departures are remembered by default.
+const DepartureRetention = 7 * 24 * time.Hour
 
 // Cause describes why a tracked ephemeral znode is gone.
 type Cause byte

@@ -32,17 +32,17 @@ const (
 
 // The prefixes of the other keys.
 const (
-	NodePrefix      = "z"
-	CounterPrefix   = "c"
-	SessionPrefix   = "s/"
-	ArrivalPrefix   = "a/"
-	DeparturePrefix = "d/"
-	LogPrefix       = "l/"
-	PagePrefix      = "p/"
-	OfficePrefix    = "o"
-	MetaPrefix      = "m/"
-	ServerPrefix    = "m/server/"
-	TurnPrefix      = "m/turn/"
+	NodePrefix         = "z"
+	CounterPrefix      = "c"
+	SessionPrefix      = "s/"
+	ArrivalPrefix      = "a/"
+	DeparturePrefix    = "d/"
+	LogPrefix          = "l/"
+	PagePrefix         = "p/"
+	RegistrationPrefix = "o"
+	MetaPrefix         = "m/"
+	ServerPrefix       = "m/server/"
+	TurnPrefix         = "m/turn/"
 )
 
 // Kind describes what a key holds.
@@ -68,7 +68,7 @@ const (
 	KindPage
 	KindServer
 	KindTurn
-	KindOffice
+	KindRegistration
 	KindSum
 	KindProvenance
 )
@@ -79,10 +79,10 @@ func LogKey(z znode.Zxid) string { return hexKey(LogPrefix, uint64(z)) }
 // PageKey returns the key of the page that was written with that Record.
 func PageKey(z znode.Zxid) string { return hexKey(PagePrefix, uint64(z)) }
 
-// OfficeKey returns the key that exists as long as the znode of an active master or a region server does
+// RegistrationKey returns the key that exists as long as the znode of an active master or a region server does
 // (znode.Path.Office). The znode is at p, and was created at czxid.
-func OfficeKey(p znode.Path, czxid znode.Zxid) string {
-	return hexKey(OfficePrefix+string(p)+"/", uint64(czxid))
+func RegistrationKey(p znode.Path, czxid znode.Zxid) string {
+	return hexKey(RegistrationPrefix+string(p)+"/", uint64(czxid))
 }
 
 // ServerKey returns the key that exists while the server with that id is alive.
@@ -159,8 +159,8 @@ func ParseKey(key string) (kind Kind, p znode.Path, id znode.SessionID) {
 		return KindServer, "", 0
 	case strings.HasPrefix(key, TurnPrefix):
 		return KindTurn, "", 0
-	case strings.HasPrefix(key, OfficePrefix+"/"):
-		return KindOffice, "", 0
+	case strings.HasPrefix(key, RegistrationPrefix+"/"):
+		return KindRegistration, "", 0
 	case strings.HasPrefix(key, NodePrefix+"/"):
 		return KindNode, znode.Path(key[len(NodePrefix):]), 0
 	case strings.HasPrefix(key, CounterPrefix+"/"):

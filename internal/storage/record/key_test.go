@@ -32,7 +32,7 @@ func TestKeysAreBuiltAndParsed(t *testing.T) {
 		{PageKey(0x1a2b), KindPage, "", 0},
 		{ServerKey("A"), KindServer, "", 0},
 		{TurnKey("A"), KindTurn, "", 0},
-		{OfficeKey("/hbase/master", 0x1a2b), KindOffice, "", 0},
+		{RegistrationKey("/hbase/master", 0x1a2b), KindRegistration, "", 0},
 		{"l/000000000000000A", KindOther, "", 0},
 		{"l/00", KindOther, "", 0},
 		{"p/", KindOther, "", 0},
@@ -68,7 +68,7 @@ func TestKeysAreBuiltAndParsed(t *testing.T) {
 		LogKey(0x1a2b):       "l/0000000000001a2b",
 		PageKey(0x1a2b):      "p/0000000000001a2b",
 
-		OfficeKey("/hbase/master", 0x1a2b): "o/hbase/master/0000000000001a2b",
+		RegistrationKey("/hbase/master", 0x1a2b): "o/hbase/master/0000000000001a2b",
 
 		Ephemeral{0x1a2b, 0x18c, "/hbase"}.ArrivalKey():       "a/0000000000001a2b/00000000018c/hbase",
 		Ephemeral{0x1a2b, 1<<48 - 1, "/hbase"}.DepartureKey(): "d/0000000000001a2b/ffffffffffff/hbase",
@@ -95,7 +95,7 @@ func FuzzParseKey(f *testing.F) {
 			t.Errorf("%q is %v of %q and %x, and of the stay %+v, %v", key, kind, path, id, stay, ok)
 		}
 		again := map[Kind]string{
-			KindOther: key, KindServer: key, KindTurn: key, KindOffice: key,
+			KindOther: key, KindServer: key, KindTurn: key, KindRegistration: key,
 			KindMeta: MetaKey, KindHead: HeadKey, KindClock: ClockKey, KindJournal: JournalKey, KindWriter: WriterKey, KindRelay: RelayKey,
 			KindRecord: LogKey(ZxidOf(key)), KindPage: PageKey(ZxidOf(key)),
 			KindNode: NodeKey(path), KindCounter: CounterKey(path), KindSession: SessionKey(id),
@@ -121,7 +121,7 @@ func TestFormerKeysAreRecognised(t *testing.T) {
 		NodeKey("/a"): true, CounterKey("/a"): true, SessionKey(1): true, ClockKey: true, WriterKey: true, JournalKey: true,
 		Ephemeral{Path: "/a"}.ArrivalKey(): true, Ephemeral{Path: "/a"}.DepartureKey(): true,
 		MetaKey: false, HeadKey: false, RelayKey: false, LogKey(1): false, PageKey(1): false, ServerKey("a"): false, TurnKey("a"): false,
-		OfficeKey("/a", 1): false, "e/hbase/master/1a2b": false,
+		RegistrationKey("/a", 1): false, "e/hbase/master/1a2b": false,
 	} {
 		if IsFormat1(key) != want {
 			t.Errorf("%q: %v", key, !want)

@@ -17,9 +17,9 @@ const maxGaps = 200
 // Provenance describes which zxids and sessions cannot have come from this tree. It may be incomplete, but is never
 // wrong. The zero value claims nothing.
 type Provenance struct {
-	// Founded is the first zxid of a tree that started empty. It is 0 for a tree that was restored, imported or moved.
-	Founded znode.Zxid
-	// Tag is chosen at random together with Founded. The passwords of the tree's sessions begin with it.
+	// BootstrapZxid is the first zxid of a tree that started empty. It is 0 for a tree that was restored, imported or moved.
+	BootstrapZxid znode.Zxid
+	// Tag is chosen at random together with BootstrapZxid. The passwords of the tree's sessions begin with it.
 	Tag [4]byte
 	// Gaps are the latest ranges that a writer skipped when it took over, oldest first.
 	Gaps []Gap
@@ -37,8 +37,8 @@ func (p Provenance) Skipped(z znode.Zxid) bool {
 // this tree's last zxid. The zxid alone does not prove that, because etcd may have been restored. Neither does the
 // password, because a client may send a wrong one.
 func (p Provenance) Foreign(password []byte, seen, last znode.Zxid) bool {
-	unused := seen < p.Founded || seen > last || p.Skipped(seen)
-	return p.Founded != 0 && seen > 0 && unused && !bytes.HasPrefix(password, p.Tag[:])
+	unused := seen < p.BootstrapZxid || seen > last || p.Skipped(seen)
+	return p.BootstrapZxid != 0 && seen > 0 && unused && !bytes.HasPrefix(password, p.Tag[:])
 }
 
 // With returns a copy of p that also has the gap g.
@@ -53,7 +53,7 @@ func (p Provenance) Put() store.Op { return store.Op{Key: ProvenanceKey, Value: 
 // Append appends the encoding of p to dst. It ends with a CRC-32, because the checksum of the log does not cover it.
 func (p Provenance) Append(dst []byte) []byte {
 	begin := len(dst)
-	dst = append(binary.AppendVarint(append(dst, version), int64(p.Founded)), p.Tag[:]...)
+	dst = append(binary.AppendVarint(append(dst, version), int64(p.BootstrapZxid)), p.Tag[:]...)
 	dst = binary.AppendUvarint(dst, uint64(len(p.Gaps)))
 	var last znode.Zxid
 	for _, g := range p.Gaps {
@@ -66,7 +66,7 @@ func (p Provenance) Append(dst []byte) []byte {
 // DecodeProvenance decodes the output of Provenance.Append.
 func DecodeProvenance(b []byte) (Provenance, error) {
 	c := open(b)
-	p := Provenance{Founded: c.zxid()}
+	p := Provenance{BootstrapZxid: c.zxid()}
 	copy(p.Tag[:], c.take(len(p.Tag)))
 	var last znode.Zxid
 	for range c.count() {

@@ -6,7 +6,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-var sampleProvenance = Provenance{Founded: 10, Tag: [4]byte([]byte("tree")), Gaps: []Gap{{12, 20}, {20, 30}}}
+var sampleProvenance = Provenance{BootstrapZxid: 10, Tag: [4]byte([]byte("tree")), Gaps: []Gap{{12, 20}, {20, 30}}}
 
 func TestProvenanceEncoding(t *testing.T) {
 	codec[Provenance]{Provenance.Append, DecodeProvenance, nil}.roundTrip(t, []Provenance{{}, sampleProvenance})
@@ -44,13 +44,13 @@ func TestProvenanceRecognisesForeignSessions(t *testing.T) {
 }
 
 func TestProvenanceKeepsTheLatestGaps(t *testing.T) {
-	p := Provenance{Founded: 1}
+	p := Provenance{BootstrapZxid: 1}
 	for second := range znode.Zxid(2 * maxGaps) {
 		p = p.With(Gap{second<<20 + 1000, (second + 1) << 20})
 	}
 	oldest, size := p.Gaps[0].After>>20, len(p.Append(nil))
-	if len(p.Gaps) != maxGaps || oldest != maxGaps || p.Founded != 1 || size > 2<<10 {
+	if len(p.Gaps) != maxGaps || oldest != maxGaps || p.BootstrapZxid != 1 || size > 2<<10 {
 		t.Errorf("got %d gaps from second %d in %d bytes, founded at %d; want the last %d in 2 KiB, founded at 1",
-			len(p.Gaps), oldest, size, p.Founded, maxGaps)
+			len(p.Gaps), oldest, size, p.BootstrapZxid, maxGaps)
 	}
 }

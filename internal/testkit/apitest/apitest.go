@@ -66,8 +66,8 @@ var (
 	Dead   = Server("rs3", 1700000000005)
 )
 
-// Furnished returns a quorum with two clusters: one under /hbase that has every kind of znode, and a minimal one.
-func Furnished() *sourcetest.Quorum {
+// SampleQuorum returns a quorum with two clusters: one under /hbase that has every kind of znode, and a minimal one.
+func SampleQuorum() *sourcetest.Quorum {
 	q := NewQuorum()
 	version := &payload.VersionInfo{Version: "2.2.3"}
 	q.Write("/hbase/hbaseid", payload.ClusterID{ID: "40d1566f-8146-492e-9d35-ae9319a777b0"}, 0)
@@ -125,20 +125,20 @@ func Furnished() *sourcetest.Quorum {
 	return q
 }
 
-// Watched monitors a quorum until the test ends. It returns once the monitor is watching.
-func Watched(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Monitor {
+// Monitor monitors a quorum until the test ends. It returns once the monitor is watching.
+func Monitor(t testing.TB, q *sourcetest.Quorum, parents ...string) *monitor.Monitor {
 	t.Helper()
 	l := monitor.New(monitor.Options{Quorum: q, Parents: parents, Events: 64})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = l.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
-	Reach(t, l, func() bool { return l.State().Phase == monitor.Watching })
+	Await(t, l, func() bool { return l.State().Phase == monitor.Watching })
 	return l
 }
 
-// Reach waits until holds returns true. It checks again after each change in the monitor.
-func Reach(t testing.TB, l *monitor.Monitor, holds func() bool) {
+// Await waits until holds returns true. It checks again after each change in the monitor.
+func Await(t testing.TB, l *monitor.Monitor, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -160,15 +160,15 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 	return w
 }
 
-// Looking monitors the sample cluster with region lookups enabled. The server meta holds hbase:meta, and master is the
+// MonitorWithLookups monitors the sample cluster with region lookups enabled. The server meta holds hbase:meta, and master is the
 // active master.
-func Looking(t testing.TB, meta, master payload.ServerName) *monitor.Monitor {
+func MonitorWithLookups(t testing.TB, meta, master payload.ServerName) *monitor.Monitor {
 	t.Helper()
-	q := Furnished()
+	q := SampleQuorum()
 	q.Write("/hbase/rs/"+meta.String(), payload.RegionServerInfo{}, 0x91)
 	q.Write("/hbase/meta-region-server", payload.MetaRegionServer{Server: meta, State: payload.RegionOpen}, 0)
 	q.Write("/hbase/master", payload.Master{Server: master}, 0x92)
-	l := Watched(t, q, "/hbase")
+	l := Monitor(t, q, "/hbase")
 	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Timeout: 2 * time.Second})
 	t.Cleanup(a.Close)
 	l.UseLocators(a)

@@ -175,14 +175,14 @@ func (w *world) runLastingFault() (late time.Duration) {
 		for i, c := range w.clients {
 			c.Ask(wire.Op{Code: wire.SetData, Path: "/", Data: fmt.Append(nil, c.Name, round), Version: -1})
 			if round == 40 {
-				c.Set(func() { answers[i] = c.Tally.Answers })
+				c.Set(func() { answers[i] = c.Counts.Answers })
 			}
 		}
 		time.Sleep(time.Second)
 	}
 	for i, c := range w.clients {
 		c.Set(func() {
-			if !c.Frozen && (c.Session != sessions[i] || c.Tally.Answers == answers[i]) {
+			if !c.Frozen && (c.Session != sessions[i] || c.Counts.Answers == answers[i]) {
 				w.violations = append(w.violations, judge.Violation{
 					Property: "P17", Seq: w.rec.Last(), Text: c.Name + " has lost its session, or is not served",
 				})

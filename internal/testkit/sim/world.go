@@ -258,7 +258,7 @@ func (w *world) mutateFrame(f wire.Frame) []wire.Frame {
 // newClient returns a client that connects to random servers, and may authenticate.
 func (w *world) newClient(i int) *recorded.Client {
 	c := &recorded.Client{
-		Name: fmt.Sprintf("c%d", i+1), Rec: w.rec.Recorder, Rand: w.newRand(), Meddle: w.mutateFrame,
+		Name: fmt.Sprintf("c%d", i+1), Rec: w.rec.Recorder, Rand: w.newRand(), MutateFrame: w.mutateFrame,
 		Timeout: time.Duration(2000+w.rng.IntN(4000)) * time.Millisecond,
 	}
 	pinned := w.o.Aside && i == 1
@@ -269,11 +269,11 @@ func (w *world) newClient(i int) *recorded.Client {
 	if i == 0 || w.rng.IntN(3) == 0 {
 		c.Auth, digest = user, digestOf(user)
 	}
-	c.Rest = func() time.Duration { return latency(c.Rand, 200*time.Millisecond) }
+	c.ReconnectDelay = func() time.Duration { return latency(c.Rand, 200*time.Millisecond) }
 	if w.o.Slow && w.rng.IntN(2) == 0 { // the others give up long before their server
 		c.Timeout *= 5
 	}
-	c.Beat = func() time.Duration { return c.Timeout/3 - latency(c.Rand, 50*time.Millisecond) }
+	c.PingInterval = func() time.Duration { return c.Timeout/3 - latency(c.Rand, 50*time.Millisecond) }
 	last := -1
 	c.Dial = func(context.Context) (_ net.Conn, log *judge.Conn, err error) {
 		var l *link

@@ -217,7 +217,7 @@ func number(v float64) string {
 
 // servers returns the number of live region servers over time.
 func servers(s *hbasemodel.Snapshot, from time.Time) (points []point) {
-	for _, n := range monitor.Living(s, from) {
+	for _, n := range monitor.LiveServerCounts(s, from) {
 		points = append(points, point{n.At, float64(n.Count)})
 	}
 	return points

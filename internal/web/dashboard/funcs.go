@@ -30,7 +30,7 @@ var templateFuncs = template.FuncMap{
 	"message": report.Message,
 	"sign":    sign,
 	"cause":   causeOf,
-	"endOf":   serverstate.EndOf,
+	"endOf":   serverstate.DepartureOfTerm,
 	"leaver":  departedServerOf,
 	"when":    whenLost,
 	"fault":   describeFault,
@@ -156,7 +156,7 @@ func causeOf(l *hbasemodel.Leaver) cause {
 
 // departedServerOf converts the departure of a region's server to a hbasemodel.Leaver.
 func departedServerOf(l *apitypes.Left) *hbasemodel.Leaver {
-	return serverstate.LeaverOf(hbasemodel.Event{Cause: l.Cause, Crashed: l.Crashed, Exit: l.Exit})
+	return serverstate.DepartureOfEvent(hbasemodel.Event{Cause: l.Cause, Crashed: l.Crashed, Exit: l.Exit})
 }
 
 // Rest returns an explanation without a repetition of the Words.

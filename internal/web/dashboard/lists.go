@@ -63,9 +63,9 @@ func latest(wals []hbasemodel.WAL) hbasemodel.WAL {
 
 // roleCounts holds the number of sessions for each role.
 type roleCounts struct {
-	Telling apitypes.Completeness
-	Total   int
-	Roles   []struct {
+	Completeness apitypes.Completeness
+	Total        int
+	Roles        []struct {
 		Role             hbasemodel.Role
 		Count, Connected int
 	}
@@ -77,7 +77,7 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.Telling, r.Total = all.Completeness, len(all.Rows)
+	r.Completeness, r.Total = all.Completeness, len(all.Rows)
 	roles := hbasemodel.AllRoles()
 	r.Roles = slices.Grow(r.Roles, len(roles))[:len(roles)]
 	for i, role := range roles {
@@ -98,10 +98,10 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 
 // sessionList is a page of sessions.
 type sessionList struct {
-	Telling apitypes.Completeness
-	Roles   []hbasemodel.Role
-	Rows    []*hbasemodel.Session
-	Paging  paging
+	Completeness apitypes.Completeness
+	Roles        []hbasemodel.Role
+	Rows         []*hbasemodel.Session
+	Paging       paging
 }
 
 // Sessions returns a page of the sessions that match the filters.
@@ -110,7 +110,7 @@ func (v *pageView) Sessions() (sessionList, error) {
 	if err != nil {
 		return sessionList{}, err
 	}
-	l := sessionList{Telling: all.Completeness, Roles: hbasemodel.AllRoles()}
+	l := sessionList{Completeness: all.Completeness, Roles: hbasemodel.AllRoles()}
 	l.Rows, l.Paging = paged(v, "part", all.Rows, v.matchesSession)
 	v.shownSessions = l.Rows
 	return l, nil
@@ -287,7 +287,7 @@ func newEventRow(h apitypes.DescribedEvent) eventRow {
 		return eventRow{h, h.New}
 	}
 	if elected := h.Kind == hbasemodel.BackupLeft && h.Cause == hbasemodel.CauseWithdrawn; h.Cause != "" && !elected {
-		return eventRow{h, causeOf(serverstate.LeaverOf(h.Event)).Class}
+		return eventRow{h, causeOf(serverstate.DepartureOfEvent(h.Event)).Class}
 	}
 	return eventRow{h, string(h.Tone)}
 }

@@ -127,7 +127,7 @@ func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
 // Unread describes what ACLs hide, or returns "".
 func (v *pageView) Unread() string {
 	if c := v.Headline(); c != nil {
-		return cmp.Or(serverstate.Unread(c), v.State.Hidden)
+		return cmp.Or(serverstate.DescribeUnread(c), v.State.Hidden)
 	}
 	return v.State.Hidden
 }

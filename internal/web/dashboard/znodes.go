@@ -238,7 +238,7 @@ func (v *pageView) Changes() (*apitypes.History, error) {
 		defer end()
 		l = recent
 	}
-	of := sourceapi.Changed{Path: v.ZnodePath()}
+	of := sourceapi.ChangeFilter{Path: v.ZnodePath()}
 	if z, err := v.read(of.Path); err == nil {
 		of.Since = slices.MinFunc([]time.Time{v.now.Add(-24 * time.Hour), z.Stat.Mtime}, time.Time.Compare)
 	}

@@ -43,8 +43,8 @@ func (n *Node) Bytes(p znode.Path) int64 { return int64(nodeBytes + len(p) + len
 // Bytes estimates the memory that the znodes take.
 func (t *Tree) Bytes() int64 { return t.bytes }
 
-// IsPart reports whether the tree has a scope.
-func (t *Tree) IsPart() bool { return t.scope != nil }
+// HasScope reports whether the tree has a scope.
+func (t *Tree) HasScope() bool { return t.scope != nil }
 
 // Check calls Scope.Check if the tree has a scope.
 func (t *Tree) Check() error {

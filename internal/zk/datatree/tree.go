@@ -145,9 +145,9 @@ func (t *Tree) Whole() bool { return t.Zxid >= t.newest && len(t.withoutACL) == 
 // Newest returns the last transaction whose changes the tree is known to contain, at least in part.
 func (t *Tree) Newest() znode.Zxid { return t.newest }
 
-// Written returns the latest ctime or mtime, in milliseconds since the Unix epoch, of all znodes that were read,
+// LastWriteTime returns the latest ctime or mtime, in milliseconds since the Unix epoch, of all znodes that were read,
 // including those outside the scope.
-func (t *Tree) Written() int64 { return t.lastWriteTime }
+func (t *Tree) LastWriteTime() int64 { return t.lastWriteTime }
 
 // MarkAhead records that the tree may contain changes up to zxid, even if no znode shows it.
 func (t *Tree) MarkAhead(zxid znode.Zxid) { t.newest = max(t.newest, zxid) }

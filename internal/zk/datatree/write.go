@@ -107,9 +107,9 @@ func (w *Writer) flush(least int) {
 	w.b = w.b[:0]
 }
 
-// Persist turns container and TTL znodes into persistent ones, and returns their number. A ZooKeeper that does
+// MakePersistent turns container and TTL znodes into persistent ones, and returns their number. A ZooKeeper that does
 // not support them would treat them as ephemeral znodes of an ended session, and delete them.
-func (t *Tree) Persist() int {
+func (t *Tree) MakePersistent() int {
 	found := 0
 	for p, n := range t.nodes {
 		if k := n.Owner.Kind(); k == znode.Container || k == znode.TTL {

@@ -51,7 +51,7 @@ func dialAny(ctx context.Context, name string) (net.Conn, error) {
 	var first sync.Once
 	search := New([]string{name}, Dial).Search(Options{
 		HeadStart: 250 * time.Millisecond,
-		Greet: func(_ context.Context, _ Server, c net.Conn) error {
+		Handshake: func(_ context.Context, _ Server, c net.Conn) error {
 			first.Do(func() { winner = c })
 			if winner != c {
 				_ = c.Close()

@@ -30,9 +30,9 @@ type Options struct {
 	HeadStart time.Duration
 	// DialTimeout is how long a server may take to accept a connection. 0 means no limit.
 	DialTimeout time.Duration
-	// Greet takes over a connection, performs the protocol's handshake, and returns nil if the server accepts the
+	// Handshake takes over a connection, performs the protocol's handshake, and returns nil if the server accepts the
 	// client. Calls may overlap. Their context ends with the search.
-	Greet func(context.Context, Server, net.Conn) error
+	Handshake func(context.Context, Server, net.Conn) error
 	// GiveUp reports whether to end the search. It is called only after each server has had its head start.
 	GiveUp func(Faults) bool
 }
@@ -145,7 +145,7 @@ func (s *Search) try(ctx context.Context, c *candidate) error {
 		return err
 	}
 	s.update(func() { c.Err = ErrSilent })
-	return s.o.Greet(ctx, c.Server, conn)
+	return s.o.Handshake(ctx, c.Server, conn)
 }
 
 type credentialsKey struct{}

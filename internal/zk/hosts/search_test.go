@@ -54,7 +54,7 @@ func (n *network) finds(t *testing.T, want string, after time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	search := n.Search(Options{HeadStart: time.Second, Greet: fakeHandshake, GiveUp: Faults.Conclusive})
+	search := n.Search(Options{HeadStart: time.Second, Handshake: fakeHandshake, GiveUp: Faults.Conclusive})
 	began := time.Now()
 	found := search.Run(ctx)
 	got := n.last.IP

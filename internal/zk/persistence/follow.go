@@ -139,9 +139,9 @@ func (t *Tail) take(txn *datatree.Txn) error {
 	return nil
 }
 
-// Began reports whether the logs contain the creation of a session that a running ZooKeeper server has just
+// HasSessionStart reports whether the logs contain the creation of a session that a running ZooKeeper server has just
 // granted. If so, they are that server's logs, because a server logs a session before it answers.
-func Began(dir string, o Options, id znode.SessionID) (began bool, err error) {
+func HasSessionStart(dir string, o Options, id znode.SessionID) (began bool, err error) {
 	a, err := openFiles(dir, o)
 	if err != nil {
 		return false, err

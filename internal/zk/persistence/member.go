@@ -47,9 +47,9 @@ func Members(dirs []string) ([]Member, error) {
 	return all, nil
 }
 
-// Rest returns the transactions after last from the logs of stopped servers. It uses the logs of the server
+// TxnsAfter returns the transactions after last from the logs of stopped servers. It uses the logs of the server
 // that they would elect as their leader.
-func Rest(members []Member, last znode.Zxid) ([]*datatree.Txn, error) {
+func TxnsAfter(members []Member, last znode.Zxid) ([]*datatree.Txn, error) {
 	var best history
 	for _, m := range members {
 		h, err := m.historyAfter(last)

@@ -36,7 +36,7 @@ func TestTxnsAfterTheCopyComeOnlyFromLogs(t *testing.T) {
 				t.Fatal(err)
 			}
 			write(t, filepath.Join(files, "currentEpoch"), []byte("2"))
-			txns, err := Rest([]Member{{ID: "1", Dir: dir}}, c.copied)
+			txns, err := TxnsAfter([]Member{{ID: "1", Dir: dir}}, c.copied)
 			if len(txns) != c.more || !errors.Is(err, c.err) {
 				t.Errorf("%d more, %v", len(txns), err)
 			}

@@ -111,7 +111,7 @@ func (e *Ensemble) Dial(ctx context.Context) (net.Conn, error) {
 	if found.conn == nil {
 		return nil, errors.Join(ErrNoLeader, refused)
 	}
-	e.Look(ctx) // record which servers run, so that a later probe can see them stop
+	e.Probe(ctx) // record which servers run, so that a later probe can see them stop
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.leader = found.server

@@ -128,7 +128,7 @@ func TestServerCountsAsStoppedOnlyAfterItHasRun(t *testing.T) {
 	e := New(Voters{Servers: []Server{{"1", "", runs}, {"2", "", stopped}, {"3", "", refuses}}}, nil)
 	for _, want := range [][]State{{Runs, Runs, Unknown}, {Runs, Stopped, Unknown}} {
 		var got []State
-		for _, s := range e.Look(t.Context()) {
+		for _, s := range e.Probe(t.Context()) {
 			got = append(got, s.State)
 		}
 		if !slices.Equal(got, want) {
@@ -174,7 +174,7 @@ func TestFormerWithOnlyTLS(t *testing.T) {
 			_, _ = io.CopyN(io.Discard, c, 4)
 			_, _ = io.WriteString(c, "Zookeeper version: "+version)
 		}()
-		if got := Former(t.Context(), l.Addr().String(), via).Majority; got != want {
+		if got := ProbeFormer(t.Context(), l.Addr().String(), via).Majority; got != want {
 			t.Errorf("Former sees version %s: %v; want %v", version, got, want)
 		}
 		l.Close()

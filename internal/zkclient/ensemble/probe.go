@@ -29,8 +29,8 @@ const (
 	Stopped
 )
 
-// Sight is the result of probing one server.
-type Sight struct {
+// ProbeResult is the result of probing one server.
+type ProbeResult struct {
 	Server
 	State State
 	// Err is the reason why the connection failed, if it did.
@@ -41,16 +41,16 @@ type Sight struct {
 // without waiting for the process.
 const probeTimeout = 100 * time.Millisecond
 
-// Look connects to the election port of each server, and returns their states.
-func (e *Ensemble) Look(ctx context.Context) []Sight {
+// Probe connects to the election port of each server, and returns their states.
+func (e *Ensemble) Probe(ctx context.Context) []ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	return e.probe(ctx)
 }
 
-func (e *Ensemble) probe(ctx context.Context) []Sight {
+func (e *Ensemble) probe(ctx context.Context) []ProbeResult {
 	servers := e.Voters().Servers
-	all := make([]Sight, len(servers))
+	all := make([]ProbeResult, len(servers))
 	var running sync.WaitGroup
 	for i, s := range servers {
 		running.Go(func() {
@@ -58,7 +58,7 @@ func (e *Ensemble) probe(ctx context.Context) []Sight {
 			if err == nil {
 				conn.Close()
 			}
-			all[i] = Sight{s, e.stateOf(s, err), err}
+			all[i] = ProbeResult{s, e.stateOf(s, err), err}
 		})
 	}
 	running.Wait()
@@ -79,8 +79,8 @@ func (e *Ensemble) stateOf(s Server, err error) State {
 	return Unknown
 }
 
-// Sighting lists the servers of a former ZooKeeper that run.
-type Sighting struct {
+// ProbeSummary lists the servers of a former ZooKeeper that run.
+type ProbeSummary struct {
 	// Running names the servers that run.
 	Running []string
 	// Majority means that they are enough to acknowledge writes.
@@ -90,29 +90,29 @@ type Sighting struct {
 // formerTimeout is how long a former server may take to answer. Its name may have to be resolved first.
 const formerTimeout = time.Second
 
-// Former probes the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of a
+// ProbeFormer probes the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of a
 // standalone server, which is reached with the TLS settings of via. A server that does not respond in time counts as
 // not running.
-func Former(ctx context.Context, servers string, via access.Access) Sighting {
+func ProbeFormer(ctx context.Context, servers string, via access.Access) ProbeSummary {
 	ctx, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
 	voters := ParseVoters(servers)
 	if len(voters.Servers) > 0 {
-		return voters.Sighting(New(voters, nil).probe(ctx))
+		return voters.Summarize(New(voters, nil).probe(ctx))
 	}
 	if servers != "" && servesAt(ctx, servers, via) {
-		return Sighting{[]string{servers}, true}
+		return ProbeSummary{[]string{servers}, true}
 	}
-	return Sighting{}
+	return ProbeSummary{}
 }
 
 // Running returns the names of the former ZooKeeper's servers that run. It does not use TLS.
 func Running(ctx context.Context, servers string) []string {
-	return Former(ctx, servers, access.Access{}).Running
+	return ProbeFormer(ctx, servers, access.Access{}).Running
 }
 
-// Sighting reports which of the probed servers run, and whether they form a majority.
-func (v Voters) Sighting(all []Sight) (seen Sighting) {
+// Summarize reports which of the probed servers run, and whether they form a majority.
+func (v Voters) Summarize(all []ProbeResult) (seen ProbeSummary) {
 	runs := map[Server]bool{}
 	for _, s := range all {
 		if s.State == Runs {
@@ -129,6 +129,6 @@ func servesAt(ctx context.Context, address string, via access.Access) bool {
 	if err != nil {
 		return false
 	}
-	response, _ := zkclient.Ask(ctx, socket, "srvr") // every ZooKeeper allows this word
+	response, _ := zkclient.SendFourLetterWord(ctx, socket, "srvr") // every ZooKeeper allows this word
 	return strings.HasPrefix(response, "Zookeeper version:") && !strings.Contains(response, "hquorum")
 }

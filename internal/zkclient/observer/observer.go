@@ -30,9 +30,9 @@ const (
 // ErrAhead means that the ensemble does not know the zxid that was passed to Join. Join again from 0.
 var ErrAhead = errors.New("the ensemble does not know the last transaction of the copy")
 
-// ErrNoGreeting means that the leader closed the connection during the handshake. It may require TLS or a login from
+// ErrHandshakeRefused means that the leader closed the connection during the handshake. It may require TLS or a login from
 // the ensemble's members.
-var ErrNoGreeting = errors.New("the leader ends the connection at once")
+var ErrHandshakeRefused = errors.New("the leader ends the connection at once")
 
 // ErrChanged is returned by Next after the ensemble's configuration has changed. Join again.
 var ErrChanged = errors.New("the ensemble's configuration has changed")
@@ -116,7 +116,7 @@ func (o *Observer) handshake(last znode.Zxid) (packet, error) {
 	p, err := o.read()
 	switch {
 	case err != nil:
-		return packet{}, fmt.Errorf("%w: %w", ErrNoGreeting, err)
+		return packet{}, fmt.Errorf("%w: %w", ErrHandshakeRefused, err)
 	case p.kind != kindLeaderInfo:
 		return packet{}, unexpected(p)
 	case p.zxid < lastEpoch:

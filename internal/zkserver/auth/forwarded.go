@@ -6,9 +6,9 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// Known returns the identity of a client that another server of the quorum has authenticated. The arguments
+// ForwardedIdentity returns the identity of a client that another server of the quorum has authenticated. The arguments
 // are the results of IDs and Schemes on that server.
-func Known(ids []znode.ID, schemes byte) Identity {
+func ForwardedIdentity(ids []znode.ID, schemes byte) Identity {
 	id := Identity{ids: ids, schemes: schemes}
 	if len(ids) < 2 && id.has(schemeIP) { // the common case: only the address is known
 		return id
@@ -23,5 +23,5 @@ func Known(ids []znode.ID, schemes byte) Identity {
 	return id
 }
 
-// Schemes returns the optional schemes that the server supports, in the form that Known expects.
+// Schemes returns the optional schemes that the server supports, in the form that ForwardedIdentity expects.
 func (id Identity) Schemes() byte { return id.schemes }

@@ -21,7 +21,7 @@ func (id Identity) with(more znode.ID) Identity {
 	if slices.Contains(id.ids, more) {
 		return id
 	}
-	return Known(append(slices.Clip(id.ids), more), id.schemes)
+	return ForwardedIdentity(append(slices.Clip(id.ids), more), id.schemes)
 }
 
 // User says whom the client has proved to be: all but its address, by ClientInfos.

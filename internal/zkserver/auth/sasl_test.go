@@ -47,7 +47,7 @@ func TestProved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, id := range []Identity{both, Known(both.IDs(), both.Schemes())} {
+	for _, id := range []Identity{both, ForwardedIdentity(both.IDs(), both.Schemes())} {
 		fixed, err := id.Fix([]znode.ACL{entry(znode.All, "auth", ""), entry(1, "sasl", "x")})
 		want := []znode.ACL{entry(znode.All, "sasl", "ann"), entry(znode.All, "digest", bobSecret), entry(1, "sasl", "x")}
 		if err != nil || !reflect.DeepEqual(fixed, want) {

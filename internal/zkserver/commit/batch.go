@@ -159,9 +159,9 @@ func (c *Committer) initPlan(b *batch, v tree.View, first znode.Zxid) {
 	}
 	limits := c.o.Store.Limits()
 	t := tree.NewBatch(v, first, tree.Limits{
-		Bytes:       limits.Bytes - replica.ReservedBytes,
-		TargetBytes: fullRecordBytes,
-		Offices:     max(limits.Ops-reservedOps, 1),
+		Bytes:         limits.Bytes - replica.ReservedBytes,
+		TargetBytes:   fullRecordBytes,
+		Registrations: max(limits.Ops-reservedOps, 1),
 	})
 	t.ExtendedTypes = !c.o.PlainTypes
 	t.Noted, t.EnforceQuota, t.Exceeded = c.o.Noted, c.o.EnforceQuota, c.o.Exceeded
@@ -197,7 +197,7 @@ func (c *Committer) buildTxn(b *batch) {
 	if b.journal = c.journal.registered; !c.buildRecord(b) {
 		return
 	}
-	b.txn.Ops = replica.Ops(&b.record, b.tree.Offices())
+	b.txn.Ops = replica.Ops(&b.record, b.tree.Registrations())
 	if gap := (record.Gap{After: b.head.Zxid, Before: b.record.First()}); gap.Before > gap.After+1 {
 		b.txn.Ops = append(b.txn.Ops, c.o.Replica.Provenance().With(gap).Put())
 	}

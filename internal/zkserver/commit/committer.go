@@ -191,16 +191,16 @@ func (c *Committer) Submit(ctx context.Context, w *Write) error {
 // Do submits r and waits until its outcome is known and the replica shows it. If ctx ends before the outcome is known,
 // Err matches store.ErrUnknown. Do must not be called from a Done function or a hook of the replica.
 func (c *Committer) Do(ctx context.Context, r tree.Request) Outcome {
-	o := c.Ask(ctx, r, func(Outcome) {})
+	o := c.DoWithCallback(ctx, r, func(Outcome) {})
 	if o.Err == nil {
 		_ = c.o.Replica.WaitZxid(ctx, o.Zxid) // the outcome is valid even if the wait fails
 	}
 	return o
 }
 
-// Ask submits r and waits for its outcome, as Do does. It first passes the outcome to onDone, which follows the rules
+// DoWithCallback submits r and waits for its outcome, as Do does. It first passes the outcome to onDone, which follows the rules
 // of Write.Done and is called even if ctx has ended in the meantime.
-func (c *Committer) Ask(ctx context.Context, r tree.Request, onDone func(Outcome)) Outcome {
+func (c *Committer) DoWithCallback(ctx context.Context, r tree.Request, onDone func(Outcome)) Outcome {
 	done := make(chan Outcome, 1)
 	w := &Write{Request: r, Done: func(o Outcome) { onDone(o); done <- o }}
 	if _, resumes := r.Op.(tree.MoveSession); resumes && r.Session == 0 {

@@ -93,7 +93,7 @@ func (c *Committer) useJournal() bool {
 // canJournal reports whether b may be answered from the journal. It may not if it changes keys outside the log, which
 // others read directly from the store, such as those of active masters and region servers.
 func (c *Committer) canJournal(b *batch) bool {
-	return c.journal.registered && c.useJournal() && len(b.tree.Offices()) == 0 && len(c.o.Replica.Turns("")) == 0
+	return c.journal.registered && c.useJournal() && len(b.tree.Registrations()) == 0 && len(c.o.Replica.Turns("")) == 0
 }
 
 // writeToJournal appends b's record to the journal and answers its writes. If there is no room, they keep waiting.

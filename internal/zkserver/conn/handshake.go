@@ -211,7 +211,7 @@ func (c *Conn) openSession(r proto.ConnectRequest) error {
 // delayIfSteppedAside delays a client that is also trying other servers (proto.HasChoice) while this server has stepped
 // aside, so that a faster one answers first.
 func (c *Conn) delayIfSteppedAside(r proto.ConnectRequest) error {
-	if !c.o.Sessions.StandsAside() || string(r.Password) != proto.HasChoice {
+	if !c.o.Sessions.SteppedAside() || string(r.Password) != proto.HasChoice {
 		return nil
 	}
 	waiting, cancel := c.untilHangUp()

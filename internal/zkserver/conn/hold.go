@@ -63,7 +63,7 @@ func (c *Conn) oldestAllowed() time.Time { return c.burst.start.Add(-c.o.Limits.
 func (c *Conn) fresh() bool { return c.o.Confirmed.Covers(c.oldestAllowed()) || c.readOnly.Load() }
 
 // await waits until m covers t. Meanwhile the client does not count as silent.
-func (c *Conn) await(m *timeouts.Mark, t time.Time) error {
+func (c *Conn) await(m *timeouts.Watermark, t time.Time) error {
 	if m.Covers(t) {
 		return nil
 	}

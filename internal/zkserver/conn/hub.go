@@ -38,7 +38,7 @@ type Options struct {
 	Auth      *auth.Registry
 	Outbox    *Outbox // whose Flush the Committer calls
 	// Confirmed is a time up to which the replica has all changes of the store.
-	Confirmed *timeouts.Mark
+	Confirmed *timeouts.Watermark
 	// Journaled means that an answered write says nothing about the store.
 	Journaled bool
 	// SASL begins a client's exchange; nil: there is none, and tokens are answered
@@ -165,7 +165,7 @@ func NewHub(o Options) *Hub {
 	o.MaxFrame = cmp.Or(o.MaxFrame, 0xfffff)
 	o.MaxQueued = cmp.Or(o.MaxQueued, 16<<20)
 	o.HandshakeTimeout = cmp.Or(o.HandshakeTimeout, 10*time.Second)
-	o.Confirmed = cmp.Or(o.Confirmed, new(timeouts.Mark))
+	o.Confirmed = cmp.Or(o.Confirmed, new(timeouts.Watermark))
 	o.Limits = cmp.Or(o.Limits, timeouts.ForTick(timeouts.Tick))
 	o.SlowAfter = cmp.Or(o.SlowAfter, time.Second)
 	o.TLS.Handshakes = cmp.Or(o.TLS.Handshakes, 1000)

@@ -20,9 +20,9 @@ type Reserve interface {
 	Expects(from netip.Addr) bool
 	// IsServerSession reports whether the session belongs to a server and has that password.
 	IsServerSession(id znode.SessionID, password []byte) bool
-	// TurnedAway is called when a limit has ended a connection that may have been a server's. option names
+	// ConnectionRejected is called when a limit has ended a connection that may have been a server's. option names
 	// the limit.
-	TurnedAway(from netip.Addr, option string)
+	ConnectionRejected(from netip.Addr, option string)
 }
 
 const (
@@ -116,6 +116,6 @@ func (h *Hub) noteLimit(c *Conn) {
 		h.stats.count(func(s *Stats) { s.Rejected++ })
 	}
 	if option != "" && !c.stranger && h.o.Reserve != nil {
-		h.o.Reserve.TurnedAway(c.addr, option)
+		h.o.Reserve.ConnectionRejected(c.addr, option)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestMisses(t *testing.T) {
 	sought := func(p znode.Path) bool { return strings.HasSuffix(string(p), "/hbaseid") }
-	run(t, zkserver.Config{Sought: sought}, func(r *rig) {
+	run(t, zkserver.Config{CountsAsMissing: sought}, func(r *rig) {
 		c := r.client()
 		mk(c, "/hbase")
 		mk(c, "/hbase/hbaseid")

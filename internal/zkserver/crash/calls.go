@@ -38,9 +38,9 @@ func (d *Detector) Disconnected(id znode.SessionID, orderly bool) {
 	d.runGuarded(func() { d.disconnected(id, orderly) })
 }
 
-// Returned records that a client tried and failed to resume a session with this password. If the session was ended
+// ResumeFailed records that a client tried and failed to resume a session with this password. If the session was ended
 // because of a crash, that verdict was a Mistake.
-func (d *Detector) Returned(id znode.SessionID, password []byte) {
+func (d *Detector) ResumeFailed(id znode.SessionID, password []byte) {
 	password = slices.Clone(password)
 	d.runGuarded(func() { d.returned(id, password) })
 }
@@ -56,13 +56,13 @@ func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
 	return callGuarded(d, func() bool { return d.isServerSession(id, password) })
 }
 
-// TurnedAway records that the limit named by option rejected a connection, which may have come from a known process.
-func (d *Detector) TurnedAway(from netip.Addr, option string) {
+// ConnectionRejected records that the limit named by option rejected a connection, which may have come from a known process.
+func (d *Detector) ConnectionRejected(from netip.Addr, option string) {
 	d.runGuarded(func() { d.turnedAway(from, option) })
 }
 
-// Unseen returns, by session, the processes whose crash this server could not detect.
-func (d *Detector) Unseen() map[znode.SessionID]Unseen { return callGuarded(d, d.unseen) }
+// Undetectable returns, by session, the processes whose crash this server could not detect.
+func (d *Detector) Undetectable() map[znode.SessionID]Undetectable { return callGuarded(d, d.unseen) }
 
 // Silent returns, by session, when each overdue process was last heard from.
 func (d *Detector) Silent() map[znode.SessionID]time.Time { return callGuarded(d, d.silent) }
@@ -107,7 +107,7 @@ func (d *Detector) turnedAway(from netip.Addr, option string) {
 // Limit returns the option whose limit may have kept the session's client from connecting after since, or "" if there
 // is none.
 func (d *Detector) Limit(id znode.SessionID, since time.Time) string {
-	if l, noted := limitRejections.Get(d.o.Board, id.Hex()); noted && l.At.After(since) {
+	if l, noted := limitRejections.Get(d.o.Notes, id.Hex()); noted && l.At.After(since) {
 		return l.Option
 	}
 	return ""

@@ -29,8 +29,8 @@ type Options struct {
 	Part     *supervisor.Part
 	Replica  *replica.Replica
 	Sessions *session.Manager
-	// Board caches the notes that the servers write to Store.
-	Board *notes.Board
+	// Notes caches the notes that the servers write to Store.
+	Notes *notes.Cache
 	Store store.Store
 	// Server is this server's id among those that share the store.
 	Server string
@@ -108,7 +108,7 @@ type process struct {
 	keepalive       keepaliveConn
 
 	machine        Machine         // a cache of its note in the topic machines
-	machineVersion <-chan struct{} // what Board.Changed returned before that note was read
+	machineVersion <-chan struct{} // what Notes.Changed returned before that note was read
 }
 
 // disconnect records that a client ended its connection unprompted. The zero value means that it is unknown which side

@@ -47,6 +47,6 @@
 // limits (IsServerSession).
 //
 // A port is probed at the IP address at which it was first reached, so that another machine that takes over the host
-// name cannot affect the verdict. The servers of a quorum communicate through notes on a notes.Board. All methods are
+// name cannot affect the verdict. The servers of a quorum communicate through notes on a notes.Cache. All methods are
 // safe for concurrent use.
 package crash

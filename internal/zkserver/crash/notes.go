@@ -42,11 +42,11 @@ func (d *Detector) queueNote(note store.Op) {
 // maintainNotes writes queued and periodic notes, and deletes obsolete ones, until ctx ends.
 func (d *Detector) maintainNotes(ctx context.Context) {
 	var obsolete map[store.Key]bool
-	pruned, known := time.Now(), mistakes.All(d.o.Board)
+	pruned, known := time.Now(), mistakes.All(d.o.Notes)
 	for timeouts.Sleep(ctx, updateInterval) == nil {
 		d.postQueuedNotes(ctx)
 		_ = d.post(ctx, append(d.silenceOps(), d.voterOps()...)...) // retried in the next round
-		now := mistakes.All(d.o.Board)
+		now := mistakes.All(d.o.Notes)
 		if !maps.EqualFunc(now, known, func(_, _ Mistake) bool { return true }) {
 			d.o.Corrected()
 		}
@@ -90,7 +90,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 	for server := range d.o.Replica.Servers() {
 		needed[server] = true
 	}
-	b, now := d.o.Board, map[store.Key]bool{}
+	b, now := d.o.Notes, map[store.Key]bool{}
 	removals := slices.Concat(
 		deleteOps(b, questions, nil), deleteOps(b, answers, nil), deleteOps(b, verdicts, needed),
 		deleteOps(b, mistakes, needed), deleteOps(b, limitRejections, needed), deleteOps(b, voters, needed),
@@ -105,7 +105,7 @@ func (d *Detector) prune(ctx context.Context, before map[store.Key]bool) map[sto
 }
 
 // deleteOps returns the ops that delete all notes of a topic except those in needed.
-func deleteOps[T any](b *notes.Board, t notes.Topic[T], needed map[string]bool) (ops []store.Op) {
+func deleteOps[T any](b *notes.Cache, t notes.Topic[T], needed map[string]bool) (ops []store.Op) {
 	for name := range t.All(b) {
 		if !needed[name] {
 			ops = append(ops, t.Delete(name))

@@ -87,9 +87,9 @@ func (d *Detector) ask(
 	}
 	responses, late := map[string]response{}, time.After(timeout)
 	for {
-		changed := d.o.Board.Changed()
+		changed := d.o.Notes.Changed()
 		for server := range others {
-			if t, there := answers.Get(d.o.Board, name+"/"+server); there {
+			if t, there := answers.Get(d.o.Notes, name+"/"+server); there {
 				responses[server] = t
 			}
 		}
@@ -108,9 +108,9 @@ func (d *Detector) ask(
 
 // answerQuestions answers each question of the other servers once, until ctx ends.
 func (d *Detector) answerQuestions(ctx context.Context) {
-	answered := questions.All(d.o.Board) // nobody waits for answers to these any more
+	answered := questions.All(d.o.Notes) // nobody waits for answers to these any more
 	for {
-		changed, asked := d.o.Board.Changed(), questions.All(d.o.Board)
+		changed, asked := d.o.Notes.Changed(), questions.All(d.o.Notes)
 		for name, q := range asked {
 			if _, done := answered[name]; !done && q.From != d.o.Server {
 				supervisor.Go(ctx, func() {
@@ -180,7 +180,7 @@ const (
 
 // isVoter reports whether a server is registered and has declared that it answers questions.
 func (d *Detector) isVoter(server string) bool {
-	registration, noted := voters.Get(d.o.Board, server)
+	registration, noted := voters.Get(d.o.Notes, server)
 	return noted && registration == d.o.Replica.Servers()[server]
 }
 
@@ -209,7 +209,7 @@ func (d *Detector) askSessionServer(ctx context.Context, p *process, s *suspicio
 // the session or can reach the port. Neither is true of a server that was restarted.
 func (d *Detector) sessionServerObjects(p *process, s *suspicion) bool {
 	for _, name := range s.questions {
-		t, _ := answers.Get(d.o.Board, name+"/"+s.server)
+		t, _ := answers.Get(d.o.Notes, name+"/"+s.server)
 		if t.HasSession && t.SinceLastHeard != nil {
 			d.markAlive(p.id, time.Now().Add(-*t.SinceLastHeard))
 		}

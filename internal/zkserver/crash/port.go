@@ -18,7 +18,7 @@ import (
 )
 
 // This file finds the address at which the port of a process accepts connections, checks whether a transparent proxy
-// answers in its place, and explains to operators why a crash could not be detected (Unseen).
+// answers in its place, and explains to operators why a crash could not be detected (Undetectable).
 
 // port is an IP address and port number at which a process has accepted a connection.
 type port string
@@ -241,8 +241,8 @@ const (
 	refusedReportDelay     = 10 * time.Second
 )
 
-// Unseen explains why this server could not detect the crash of a process.
-type Unseen struct {
+// Undetectable explains why this server could not detect the crash of a process.
+type Undetectable struct {
 	// Why is empty if the process has no connection. It has then probably crashed, but that is not proved.
 	Why string
 	// Unreachable lists the process's ports, as its znodes name them, if they are unreachable. While the process has a
@@ -260,32 +260,32 @@ func (d *Detector) setFailure(p *process, err error) {
 	p.failure.err = err
 }
 
-func (d *Detector) unseen() map[znode.SessionID]Unseen {
+func (d *Detector) unseen() map[znode.SessionID]Undetectable {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	unseen := map[znode.SessionID]Unseen{}
+	unseen := map[znode.SessionID]Undetectable{}
 	for id, p := range d.processes {
 		switch err, lasted := p.failure.err, time.Since(p.failure.since); {
 		case !p.absentSince.IsZero():
 			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
-				unseen[id] = Unseen{Unreachable: p.names}
+				unseen[id] = Undetectable{Unreachable: p.names}
 			}
 		case p.proxied() && p.ports != nil:
-			unseen[id] = Unseen{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
+			unseen[id] = Undetectable{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
 				"its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
 		case p.portShared:
-			unseen[id] = Unseen{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
+			unseen[id] = Undetectable{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
 				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
 		case refused(err) && lasted >= refusedReportDelay:
-			unseen[id] = Unseen{Why: err.Error()}
+			unseen[id] = Undetectable{Why: err.Error()}
 		case err != nil && !refused(err) && lasted >= unreachableReportDelay:
-			unseen[id] = Unseen{Why: err.Error(), Unreachable: p.names}
+			unseen[id] = Undetectable{Why: err.Error(), Unreachable: p.names}
 		case err == nil && p.unusedPortReply == unusedPortIgnored && p.ports != nil:
-			unseen[id] = Unseen{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
+			unseen[id] = Undetectable{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
 				"be behind a proxy; let its firewall admit hquorum to that port",
 				hostOf(string(p.ports[0])), unusedPort)}
 		case time.Now().Before(p.keepalive.gapsUntil) && d.o.UnreachableTimeout(p.paths[0]) > 0:
-			unseen[id] = Unseen{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
+			unseen[id] = Undetectable{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
 				"cannot tell when its machine is off", p.ports[0])}
 		}
 	}

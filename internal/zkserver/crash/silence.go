@@ -59,7 +59,7 @@ func (d *Detector) absences() map[znode.SessionID]time.Time {
 }
 
 func (d *Detector) silent() map[znode.SessionID]time.Time {
-	all, notes := map[znode.SessionID]time.Time{}, silences.All(d.o.Board)
+	all, notes := map[znode.SessionID]time.Time{}, silences.All(d.o.Notes)
 	for id, absent := range d.absences() {
 		quiet, silent, known := d.sinceLastHeard(id, absent)
 		if silent {
@@ -82,7 +82,7 @@ func (d *Detector) epoch(id znode.SessionID) int64 {
 // silenceOps returns the ops that update the notes about this server's sessions, and delete the notes about sessions
 // that have ended.
 func (d *Detector) silenceOps() (ops []store.Op) {
-	notes := silences.All(d.o.Board)
+	notes := silences.All(d.o.Notes)
 	for id := range d.absences() {
 		note, noted := notes[id.Hex()]
 		switch quiet, silent, ours := d.sinceLastHeard(id, time.Time{}); {

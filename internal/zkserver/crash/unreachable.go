@@ -285,12 +285,12 @@ type Machine struct {
 
 // Machine returns what the servers know about the machine of a session's owner, or knew when the session ended.
 func (d *Detector) Machine(id znode.SessionID) Machine {
-	m, _ := machines.Get(d.o.Board, id.Hex())
+	m, _ := machines.Get(d.o.Notes, id.Hex())
 	return m
 }
 
 func (d *Detector) machines() map[znode.SessionID]Machine {
-	changed := d.o.Board.Changed()
+	changed := d.o.Notes.Changed()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := map[znode.SessionID]Machine{}

@@ -305,7 +305,7 @@ func verdictOn(p *process, s *record.Session) store.Op {
 }
 
 func (d *Detector) returned(id znode.SessionID, password []byte) {
-	v, suspect := verdicts.Get(d.o.Board, id.Hex())
+	v, suspect := verdicts.Get(d.o.Notes, id.Hex())
 	if sum := sha256.Sum256(password); !suspect || !bytes.Equal(sum[:], v.Password) {
 		return
 	}
@@ -330,12 +330,12 @@ func (d *Detector) endedAsCrashed(id znode.SessionID) (crashed bool) {
 
 // Mistake returns the mistake that was made about a session. ok is false if none is known.
 func (d *Detector) Mistake(id znode.SessionID) (m Mistake, ok bool) {
-	return mistakes.Get(d.o.Board, id.Hex())
+	return mistakes.Get(d.o.Notes, id.Hex())
 }
 
 // Mistakes returns the mistakes that currently pause detection, oldest first.
 func (d *Detector) Mistakes() []Mistake {
-	all := slices.SortedFunc(maps.Values(mistakes.All(d.o.Board)), func(a, b Mistake) int {
+	all := slices.SortedFunc(maps.Values(mistakes.All(d.o.Notes)), func(a, b Mistake) int {
 		return a.Returned.Compare(b.Returned)
 	})
 	return slices.DeleteFunc(all, func(m Mistake) bool { return m.ResumedBy != "" })

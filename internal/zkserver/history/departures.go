@@ -48,7 +48,7 @@ func Departures(dir string, since, until time.Time) (map[record.Ephemeral]*recor
 }
 
 // Departed records a departure. It is a hook for replica.Hooks.
-func (k *Keeper) Departed(s record.Ephemeral, d *record.Departure) {
+func (k *Recorder) Departed(s record.Ephemeral, d *record.Departure) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.departureLines) < maxWaitingBytes {
@@ -57,7 +57,7 @@ func (k *Keeper) Departed(s record.Ephemeral, d *record.Departure) {
 }
 
 // addRestored records the departures that a restore has put into the tree, which no transaction shows.
-func (k *Keeper) addRestored() {
+func (k *Recorder) addRestored() {
 	restored, first := map[record.Ephemeral]*record.Departure{}, time.Now().UnixMilli()
 	k.r.View(func(v *replica.View) {
 		for s, d := range v.Departures() {

@@ -10,5 +10,5 @@
 //     each snapshot, which is due after some time however little is written. The last snapshot and its logs are
 //     always kept.
 //
-// A Keeper is safe for concurrent use.
+// A Recorder is safe for concurrent use.
 package history

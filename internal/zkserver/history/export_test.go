@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Stepper runs a Keeper one round at a time, so that a test can skip the seconds in which nothing happens.
+// Stepper runs a Recorder one round at a time, so that a test can skip the seconds in which nothing happens.
 type Stepper struct{ w *writer }
 
 // Start does what Run does first.
-func (k *Keeper) Start(ctx context.Context) (Stepper, error) {
+func (k *Recorder) Start(ctx context.Context) (Stepper, error) {
 	w := newWriter(k)
 	return Stepper{w}, w.startSnapshot(ctx)
 }

@@ -24,7 +24,7 @@ import (
 // This file moves transactions from the replica's hooks to the log files. The hooks only append to a bounded buffer,
 // which one goroutine writes to disk every flushInterval.
 
-// Options configure a Keeper. All fields except Log are required.
+// Options configure a Recorder. All fields except Log are required.
 type Options struct {
 	// Dir is the directory of the files.
 	Dir string
@@ -49,12 +49,12 @@ const (
 	flushInterval = time.Second
 	// aliveInterval is the time between two log entries that record that nothing else has changed.
 	aliveInterval = time.Minute
-	// retryDelay is how long the Keeper waits after the disk has refused a write.
+	// retryDelay is how long the Recorder waits after the disk has refused a write.
 	retryDelay = 10 * time.Second
 )
 
-// Keeper records the history of a tree.
-type Keeper struct {
+// Recorder records the history of a tree.
+type Recorder struct {
 	o         Options
 	r         *replica.Replica
 	firstScan *scan         // the scan that Begin started; nil once the writer has taken it
@@ -64,25 +64,25 @@ type Keeper struct {
 	waiting        entries
 	departureLines []byte       // lines for departuresFile, including departures that no transaction showed
 	dropped        bool         // transactions were dropped since the last snapshot began
-	completeUntil  time.Time    // after Replaced, the time up to which the Keeper saw all changes
+	completeUntil  time.Time    // after Replaced, the time up to which the Recorder saw all changes
 	panicErr       error        // a panic in Applied
 	writeErr       error        // why the history cannot be written; see Problem
 	txn            datatree.Txn // reused for each transaction
 }
 
-// New returns a Keeper. Call Begin and then Run to make it write.
-func New(o Options) *Keeper { return &Keeper{o: o, flushDue: make(chan struct{}, 1)} }
+// New returns a Recorder. Call Begin and then Run to make it write.
+func New(o Options) *Recorder { return &Recorder{o: o, flushDue: make(chan struct{}, 1)} }
 
 // Begin starts the first scan of r's tree. The history contains every change from then on. r's Hooks must call
-// the Keeper.
-func (k *Keeper) Begin(r *replica.Replica) {
+// the Recorder.
+func (k *Recorder) Begin(r *replica.Replica) {
 	k.r = r
 	k.firstScan = newScan(r)
 }
 
 // Applied queues a transaction for writing. It is a hook for replica.Hooks and must not panic, so it catches a panic,
 // and Run raises it again.
-func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
+func (k *Recorder) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.dropped {
@@ -104,9 +104,9 @@ func (k *Keeper) Applied(zxid znode.Zxid, t *record.Txn, numbers []int32) {
 	}
 }
 
-// Replaced records that the tree was replaced, and that the Keeper has missed the changes after completeUntil.
+// Replaced records that the tree was replaced, and that the Recorder has missed the changes after completeUntil.
 // It is a hook for replica.Hooks.
-func (k *Keeper) Replaced(completeUntil time.Time) {
+func (k *Recorder) Replaced(completeUntil time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.completeUntil.IsZero() {
@@ -116,9 +116,9 @@ func (k *Keeper) Replaced(completeUntil time.Time) {
 }
 
 // takeMissing reports whether transactions were dropped since the last snapshot began, and returns the time up
-// to which the Keeper saw all changes, if that is known. It resets both, because the next snapshot covers the
+// to which the Recorder saw all changes, if that is known. It resets both, because the next snapshot covers the
 // loss.
-func (k *Keeper) takeMissing() (completeUntil time.Time, dropped bool) {
+func (k *Recorder) takeMissing() (completeUntil time.Time, dropped bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	completeUntil, dropped = k.completeUntil, k.dropped
@@ -127,7 +127,7 @@ func (k *Keeper) takeMissing() (completeUntil time.Time, dropped bool) {
 }
 
 // takePanic returns the last panic of Applied, once.
-func (k *Keeper) takePanic() (bug error) {
+func (k *Recorder) takePanic() (bug error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	bug, k.panicErr = k.panicErr, nil
@@ -161,7 +161,7 @@ func translate(txn *datatree.Txn, zxid znode.Zxid, t *record.Txn, numbers []int3
 
 // takeEntries returns the waiting entries and departures, and installs emptied as the buffer for new entries. complete
 // is true if nothing was dropped.
-func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, complete bool) {
+func (k *Recorder) takeEntries(emptied entries) (waiting entries, left []byte, complete bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	waiting, k.waiting = k.waiting, emptied
@@ -170,7 +170,7 @@ func (k *Keeper) takeEntries(emptied entries) (waiting entries, left []byte, com
 }
 
 // Run writes the history until ctx ends.
-func (k *Keeper) Run(ctx context.Context) error {
+func (k *Recorder) Run(ctx context.Context) error {
 	k.addRestored()
 	for {
 		err := newWriter(k).run(ctx)
@@ -186,13 +186,13 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // Problem returns why the history cannot be written now, or nil.
-func (k *Keeper) Problem() error {
+func (k *Recorder) Problem() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.writeErr
 }
 
-func (k *Keeper) setWriteErr(err error) {
+func (k *Recorder) setWriteErr(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.writeErr = err
@@ -200,7 +200,7 @@ func (k *Keeper) setWriteErr(err error) {
 
 // writer writes the files until an error occurs. It is not safe for concurrent use.
 type writer struct {
-	k              *Keeper
+	k              *Recorder
 	log            *persistence.Log
 	load           *meter
 	currentRun     *run       // the current run; if nil, the next snapshot starts one
@@ -213,7 +213,7 @@ type writer struct {
 	spare          entries    // the buffer that was written last, for reuse
 }
 
-func newWriter(k *Keeper) *writer {
+func newWriter(k *Recorder) *writer {
 	return &writer{k: k, load: newMeter(k.o.Dir, k.o.Count), filledSize: -1}
 }
 

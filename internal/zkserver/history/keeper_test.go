@@ -204,11 +204,11 @@ func TestLargeBacklogIsFlushedAtOnce(t *testing.T) {
 	})
 }
 
-// When transactions are dropped, the run ends as Failed at the time up to which the Keeper saw all changes.
+// When transactions are dropped, the run ends as Failed at the time up to which the Recorder saw all changes.
 func TestDroppedTransactionsFailTheRun(t *testing.T) {
-	for what, leaveOut := range map[string]func(k *Keeper, completeUntil time.Time){
-		"replaced": func(k *Keeper, completeUntil time.Time) { k.Replaced(completeUntil) },
-		"too much": func(k *Keeper, _ time.Time) { k.dropped = true },
+	for what, leaveOut := range map[string]func(k *Recorder, completeUntil time.Time){
+		"replaced": func(k *Recorder, completeUntil time.Time) { k.Replaced(completeUntil) },
+		"too much": func(k *Recorder, _ time.Time) { k.dropped = true },
 	} {
 		w := startedWriter(t)
 		completeUntil := w.currentRun.Since.Add(time.Minute).Truncate(time.Millisecond)

@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// writeSoon runs the Keeper's next round in the background, a second from now, and delivers its error.
+// writeSoon runs the Recorder's next round in the background, a second from now, and delivers its error.
 func (w *world) writeSoon() <-chan error {
 	written := make(chan error)
 	go func() {
@@ -19,7 +19,7 @@ func (w *world) writeSoon() <-chan error {
 	return written
 }
 
-// The doctor's advice names a zxid before the Keeper has written it. A new writer's transactions start a new log.
+// The doctor's advice names a zxid before the Recorder has written it. A new writer's transactions start a new log.
 func TestReaderWaitsForRecentChange(t *testing.T) {
 	byZxid := func(w *world) replay.Point { return replay.Point{Zxid: w.tree.Zxid()} }
 	byTime := func(*world) replay.Point { return replay.Point{Time: time.Now()} }

@@ -41,7 +41,7 @@ func (w *writer) startSnapshot(ctx context.Context) error {
 		}
 	}
 	lead := w.leadingTxn(tree)
-	err := persistence.Keep(k.o.Dir, tree.startZxid, func(out io.Writer) (znode.Zxid, error) {
+	err := persistence.WriteArchiveSnapshot(k.o.Dir, tree.startZxid, func(out io.Writer) (znode.Zxid, error) {
 		err := tree.write(ctx, out)
 		return tree.lastZxid, err
 	})
@@ -118,7 +118,7 @@ func (w *writer) finishLog(last znode.Zxid) error {
 }
 
 // takeUpTo removes the waiting transactions up to last, and returns them.
-func (k *Keeper) takeUpTo(last znode.Zxid) (until entries) {
+func (k *Recorder) takeUpTo(last znode.Zxid) (until entries) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	until, k.waiting = k.waiting.split(last) // do not copy: it may be long, and all writes wait for the lock
@@ -204,26 +204,26 @@ const (
 func FindingsSize(size int64) int64 { return min(size/16, 64<<20) }
 
 // logLimit returns the size of the logs at which a snapshot is due. It is at most a quarter of Options.Size.
-func (k *Keeper) logLimit() int64 {
+func (k *Recorder) logLimit() int64 {
 	return min(max(minLogBytes, logPerSnapshot*k.snapshotBytes()), k.o.Size/4)
 }
 
 // snapshotInterval returns the time after which a snapshot is due. It is longer than usual if the snapshots would
 // otherwise take over half of Options.Size, and at most a quarter of Options.Age.
-func (k *Keeper) snapshotInterval() time.Duration {
+func (k *Recorder) snapshotInterval() time.Duration {
 	share := min(2*float64(k.snapshotBytes())/float64(k.o.Size), 1)
 	affordable := time.Duration(share * float64(k.o.Age))
 	return max(min(max(usualSnapshotInterval, affordable), k.o.Age/4), minSnapshotInterval)
 }
 
 // snapshotBytes estimates the size of a snapshot.
-func (k *Keeper) snapshotBytes() (size int64) {
+func (k *Recorder) snapshotBytes() (size int64) {
 	k.r.View(func(v *replica.View) { size = v.DataSize() + znodeOverheadBytes*int64(v.NodeCount()) })
 	return size
 }
 
 // snapshotTime returns how long a snapshot takes on a very slow disk, which writes one megabyte a second.
-func (k *Keeper) snapshotTime() time.Duration {
+func (k *Recorder) snapshotTime() time.Duration {
 	return time.Duration(k.snapshotBytes()) * time.Microsecond
 }
 

@@ -40,7 +40,7 @@ type world struct {
 	*testing.T
 	o       history.Options
 	tree    *replica.Replica
-	keeper  *history.Keeper
+	keeper  *history.Recorder
 	stepper history.Stepper
 	model   *hbasemodel.Model           // the model of a member that never restarts
 	servers map[string]record.Ephemeral // the region servers, by host
@@ -88,7 +88,7 @@ func (w *world) start() {
 	w.must(err)
 }
 
-// pass lets time pass, with one round of the Keeper at its end.
+// pass lets time pass, with one round of the Recorder at its end.
 func (w *world) pass(d time.Duration) {
 	time.Sleep(d - time.Second)
 	w.must(w.stepper.Step(w.Context()))

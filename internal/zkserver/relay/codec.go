@@ -55,7 +55,7 @@ func decodeRequest(cur *jute.Cursor) tree.Request {
 		for i := range ids {
 			ids[i] = znode.ID{Scheme: decodeString[string](cur), ID: decodeString[string](cur)}
 		}
-		r.Identity = auth.Known(ids, schemes)
+		r.Identity = auth.ForwardedIdentity(ids, schemes)
 	} else if !r.Internal {
 		cur.Fail(errFrame)
 	}

@@ -31,7 +31,7 @@ func TestRequestsSurviveEncoding(t *testing.T) {
 	for i, op := range ops {
 		want := tree.Request{ForwardedBy: record.Forwarder{Number: 9}, Session: 1, Epoch: 2, From: "h:1", Now: 3, Op: op, Internal: i%2 == 0}
 		if !want.Internal {
-			want.Identity = auth.Known([]znode.ID{{Scheme: "ip", ID: "::1"}, {Scheme: "super"}}, byte(i%3))
+			want.Identity = auth.ForwardedIdentity([]znode.ID{{Scheme: "ip", ID: "::1"}, {Scheme: "super"}}, byte(i%3))
 		}
 		b := appendRequest(nil, &want)
 		cur := jute.NewCursor(b)

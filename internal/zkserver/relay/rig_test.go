@@ -198,7 +198,7 @@ type session struct {
 	epoch int64
 }
 
-var anyone = auth.Known([]znode.ID{{Scheme: "ip", ID: "127.0.0.1"}}, 0)
+var anyone = auth.ForwardedIdentity([]znode.ID{{Scheme: "ip", ID: "127.0.0.1"}}, 0)
 
 func (n *node) submit(who session, op tree.Op) *reply {
 	n.w.t.Helper()

@@ -83,7 +83,7 @@ func (c *conversion) run(ctx context.Context) error {
 		return err
 	}
 	made, err := image.Write(ctx, c.Store, c.compares, c.Floor, func() {
-		c.reportProgress(fmt.Sprintf("%d %% written", image.Done()))
+		c.reportProgress(fmt.Sprintf("%d %% written", image.PercentDone()))
 	})
 	switch {
 	case err != nil:
@@ -117,7 +117,7 @@ func (c *conversion) read(ctx context.Context) (*Image, error) {
 			}
 			keys++
 			switch kind, _, _ := record.ParseKey(string(kv.Key)); kind {
-			case record.KindPage, record.KindOffice:
+			case record.KindPage, record.KindRegistration:
 				left = append(left, store.Op{Key: kv.Key, Delete: true})
 				return nil
 			default:

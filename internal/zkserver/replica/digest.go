@@ -60,8 +60,8 @@ func (r *Replica) DigestAt(zxid znode.Zxid) (d record.Digest, known bool) {
 	return d, known
 }
 
-// Forgot reports whether zxid is older than all records that DigestAt covers.
-func (r *Replica) Forgot(zxid znode.Zxid) bool {
+// DigestExpired reports whether zxid is older than all records that DigestAt covers.
+func (r *Replica) DigestExpired(zxid znode.Zxid) bool {
 	r.digests.mu.Lock()
 	defer r.digests.mu.Unlock()
 	return len(r.digests.recent) == 0 || zxid < r.digests.recent[0].Zxid

@@ -25,7 +25,7 @@ type Image struct {
 	last      znode.Zxid // the last zxid that the tree has used
 	itemsDone int        // the number of items that Pages has yielded
 	empty     bool       // it comes from NewTree
-	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits View.Offices.
+	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits View.RegistrationOps.
 	Copy bool
 }
 
@@ -58,19 +58,19 @@ func ImageOf(
 // Znodes returns the number of znodes.
 func (i *Image) Znodes() int { return len(i.view.nodes) }
 
-// Done returns the progress of Pages, in percent.
-func (i *Image) Done() int {
+// PercentDone returns the progress of Pages, in percent.
+func (i *Image) PercentDone() int {
 	v := i.view
 	return 100 * i.itemsDone / max(len(v.nodes)+len(v.sessions)+len(v.arrivals)+len(v.departures), 1)
 }
 
-// Pages yields the puts that store the tree: its pages and, unless Copy is set, View.Offices. They may be committed
+// Pages yields the puts that store the tree: its pages and, unless Copy is set, View.RegistrationOps. They may be committed
 // separately and in any order. They have no effect until the ops of First are committed.
 func (i *Image) Pages() iter.Seq[store.Op] {
 	return func(yield func(store.Op) bool) {
 		v := i.view
 		if !i.Copy {
-			for _, op := range v.Offices() {
+			for _, op := range v.RegistrationOps() {
 				if !yield(op) {
 					return
 				}
@@ -107,16 +107,16 @@ func (i *Image) FirstAt(now time.Time, zxid znode.Zxid) []store.Op {
 	}
 	ops := append(Ops(&r, nil), store.Op{Key: record.MetaKey, Value: record.FormatMeta()})
 	if i.empty {
-		p := record.Provenance{Founded: zxid}
+		p := record.Provenance{BootstrapZxid: zxid}
 		_, _ = rand.Read(p.Tag[:]) // never fails
 		ops = append(ops, p.Put())
 	}
 	return ops
 }
 
-// Offices returns a put of record.OfficeKey for each ephemeral znode of an active master or a region server
+// RegistrationOps returns a put of record.RegistrationKey for each ephemeral znode of an active master or a region server
 // (znode.Path.Office).
-func (v *View) Offices() []store.Op {
+func (v *View) RegistrationOps() []store.Op {
 	var ops []store.Op
 	for _, id := range v.EphemeralOwners() {
 		for _, p := range v.Ephemerals(id) {
@@ -129,8 +129,8 @@ func (v *View) Offices() []store.Op {
 	return ops
 }
 
-// Ops returns the ops that write r, and that put or delete the record.OfficeKey of each entry in offices.
-func Ops(r *record.Record, offices []tree.Office) []store.Op {
+// Ops returns the ops that write r, and that put or delete the record.RegistrationKey of each entry in offices.
+func Ops(r *record.Record, offices []tree.Registration) []store.Op {
 	ops := r.Ops()
 	for _, o := range offices {
 		ops = append(ops, registrationOp(o.Path, o.Czxid, o.Node))
@@ -138,10 +138,10 @@ func Ops(r *record.Record, offices []tree.Office) []store.Op {
 	return ops
 }
 
-// registrationOp returns the op that puts record.OfficeKey for the znode n, which was created at p with czxid. If n is
+// registrationOp returns the op that puts record.RegistrationKey for the znode n, which was created at p with czxid. If n is
 // nil, the op deletes the key.
 func registrationOp(p znode.Path, czxid znode.Zxid, n *record.Node) store.Op {
-	op := store.Op{Key: store.Key(record.OfficeKey(p, czxid)), Delete: n == nil}
+	op := store.Op{Key: store.Key(record.RegistrationKey(p, czxid)), Delete: n == nil}
 	if n != nil {
 		op.Value = record.AppendNode(nil, *n)
 	}

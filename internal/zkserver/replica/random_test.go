@@ -148,7 +148,7 @@ func (l *life) bounded() {
 			log++
 		case kind == record.KindPage:
 			pages += len(kv.Value)
-		case strings.HasPrefix(string(key), record.OfficePrefix):
+		case strings.HasPrefix(string(key), record.RegistrationPrefix):
 			offices[string(key)] = true
 		}
 	}
@@ -157,7 +157,7 @@ func (l *life) bounded() {
 		tree = int(v.DataSize()) + 100*v.NodeCount()
 		for _, id := range v.EphemeralOwners() {
 			for _, p := range v.Ephemerals(id) {
-				if key := record.OfficeKey(p, v.Node(p).Czxid); p.Office() && !offices[key] {
+				if key := record.RegistrationKey(p, v.Node(p).Czxid); p.Office() && !offices[key] {
 					l.w.t.Errorf("%s is missing", key)
 				} else {
 					delete(offices, key)

@@ -70,7 +70,7 @@ var tiny = replica.Sizes{Log: 400, Page: 300}
 func plan(r *replica.Replica, sizes replica.Sizes, requests ...tree.Request) (rec *record.Record, ops []store.Op, results []tree.Result) {
 	r.View(func(v *replica.View) {
 		head, _ := v.Head()
-		b := tree.NewBatch(v, head.Zxid+1, tree.Limits{Bytes: 1 << 30, Offices: 1 << 20})
+		b := tree.NewBatch(v, head.Zxid+1, tree.Limits{Bytes: 1 << 30, Registrations: 1 << 20})
 		b.Noted = noted
 		for _, q := range requests {
 			result, _ := b.Add(q)
@@ -80,7 +80,7 @@ func plan(r *replica.Replica, sizes replica.Sizes, requests ...tree.Request) (re
 		rec.Zxid += znode.Zxid(len(rec.Txns))
 		rec.Number++
 		if len(rec.Txns) > 0 {
-			ops = append(replica.Ops(rec, b.Offices()), v.Checkpoint(rec.Zxid, nil, store.Limits{Ops: 100, Bytes: 1 << 30}, sizes)...)
+			ops = append(replica.Ops(rec, b.Registrations()), v.Checkpoint(rec.Zxid, nil, store.Limits{Ops: 100, Bytes: 1 << 30}, sizes)...)
 		}
 	})
 	return rec, ops, results

@@ -110,14 +110,14 @@ type Facts struct {
 	Claim *Claim // the store lacks writes that the server has seen
 	Gone  error  // the store lacks the server's whole tree
 
-	Remembers bool // the server has a Mark
-	Elsewhere bool // the Mark was made at other endpoints, and so perhaps in another store
-	Disputed  bool // the server remembers that others have served without its Mark
-	Posted    bool // the store has this server's note of a Dispute
-	Required  bool // the operator says that the store has a tree, but no server has served it
-	Imported  bool // the tree comes from a snapshot or a ZooKeeper, or is about to
-	Restored  bool // the operator says that the store was restored
-	Again     bool // Restored was set at the last start, too
+	HasMark           bool // the server has a Mark
+	OtherEndpoints    bool // the Mark was made at other endpoints, and so perhaps in another store
+	Disputed          bool // the server remembers that others have served without its Mark
+	DisputePosted     bool // the store has this server's note of a Dispute
+	Required          bool // the operator says that the store has a tree, but no server has served it
+	Imported          bool // the tree comes from a snapshot or a ZooKeeper, or is about to
+	Restored          bool // the operator says that the store was restored
+	RestoredLastStart bool // Restored was set at the last start, too
 }
 
 // Step is what a server does after it has compared its Mark with the store.
@@ -144,16 +144,16 @@ type Decision struct {
 // until the others happened to be down. If --restored is still set from the last start, a server with a Mark assumes no
 // new loss, because the Mark would reveal a second restore.
 func Decide(f Facts) Decision {
-	d := Decision{Accept: f.Restored && f.Posted, Assume: f.Restored && (!f.Again || !f.Remembers)}
-	d.Leftover = f.Again && f.Claim == nil && !d.Accept
+	d := Decision{Accept: f.Restored && f.DisputePosted, Assume: f.Restored && (!f.RestoredLastStart || !f.HasMark)}
+	d.Leftover = f.RestoredLastStart && f.Claim == nil && !d.Accept
 	switch lacks := f.Claim != nil; {
 	case lacks && (f.Claim.Noted || f.Restored):
 		d.Step = Note
-	case lacks && (f.Disputed || f.Posted || f.Elsewhere):
+	case lacks && (f.Disputed || f.DisputePosted || f.OtherEndpoints):
 		return Decision{Step: Post}
 	case lacks:
 		d.Step = Report
-	case !f.Imported && (f.Gone != nil || f.Required && !f.Remembers):
+	case !f.Imported && (f.Gone != nil || f.Required && !f.HasMark):
 		return Decision{Step: Refuse}
 	}
 	return d

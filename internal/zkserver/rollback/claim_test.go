@@ -17,14 +17,14 @@ func factsOf(has func(letter byte) bool) (f Facts) {
 	if has('G') {
 		f.Gone = errEmpty
 	}
-	f.Remembers, f.Elsewhere, f.Disputed, f.Posted = has('M'), has('E'), has('D'), has('P')
-	f.Required, f.Imported, f.Restored, f.Again = has('Q'), has('I'), has('R'), has('A')
+	f.HasMark, f.OtherEndpoints, f.Disputed, f.DisputePosted = has('M'), has('E'), has('D'), has('P')
+	f.Required, f.Imported, f.Restored, f.RestoredLastStart = has('Q'), has('I'), has('R'), has('A')
 	return f
 }
 
 // TestDecideMatchesTheTableInEveryState walks every state that a server can be in. Exactly one row must match it. In a
 // row, y and n mean that a fact holds or does not, and a dot means either. The columns are: writes are Lacking, the
-// loss is Noted, the tree is Gone, the server has a Mark, Elsewhere, Disputed, Posted, reQuired, Imported, Restored,
+// loss is Noted, the tree is Gone, the server has a Mark, OtherEndpoints, Disputed, DisputePosted, reQuired, Imported, Restored,
 // Again.
 func TestDecideMatchesTheTableInEveryState(t *testing.T) {
 	rows := map[string]struct {

@@ -178,14 +178,14 @@ func (e *awayError) Unwrap() error { return e.cause }
 
 // Duties says what the components of a server do in a State.
 type Duties struct {
-	Health   error // why clients get no answers now
-	Serving  error // like Health, but nil while the store answers, however late; for load balancers
-	Admits   bool  // clients get sessions
-	ReadOnly bool  // only clients that allow read-only mode get in
-	Ages     bool  // the silence of a client counts against its session
-	Renews   bool  // the lease is renewed
-	Relays   bool  // the other servers may hand it their writes
-	Sheds    bool  // each client is asked to leave, once
+	Health                 error // why clients get no answers now
+	Serving                error // like Health, but nil while the store answers, however late; for load balancers
+	AdmitsClients          bool  // clients get sessions
+	ReadOnly               bool  // only clients that allow read-only mode get in
+	AgesSessions           bool  // the silence of a client counts against its session
+	RenewsLease            bool  // the lease is renewed
+	AcceptsForwardedWrites bool  // the other servers may hand it their writes
+	ShedsClients           bool  // each client is asked to leave, once
 }
 
 // Duties returns what the components must do in the state s, given f.
@@ -195,15 +195,15 @@ func (s State) Duties(f Facts) Duties {
 		lenient.Unconfirmed = 0
 	}
 	return Duties{
-		Health:   s.health(f),
-		Serving:  s.health(lenient),
-		Admits:   open,
-		ReadOnly: !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
+		Health:        s.health(f),
+		Serving:       s.health(lenient),
+		AdmitsClients: open,
+		ReadOnly:      !open && s.Mode < Retired && f.Withheld == nil && !f.Stopping,
 		// No client can resume its session on a silent store, even if it still renews leases, which needs no disk.
-		Ages:   open && f.Silence < f.Tick && f.Listening && !f.Stopping,
-		Renews: f.Silence < f.silenceLimit() && f.Withheld == nil,
-		Relays: open && !s.Aside,
-		Sheds:  s.Aside,
+		AgesSessions:           open && f.Silence < f.Tick && f.Listening && !f.Stopping,
+		RenewsLease:            f.Silence < f.silenceLimit() && f.Withheld == nil,
+		AcceptsForwardedWrites: open && !s.Aside,
+		ShedsClients:           s.Aside,
 	}
 }
 

@@ -74,23 +74,23 @@ func faultOf(old State, e Event, f Facts, next State) string {
 	unjudged := f
 	unjudged.Aside = nil
 	switch d, plain := next.Duties(f), old.Next(e, unjudged).Duties(unjudged); {
-	case d.Admits != plain.Admits, d.ReadOnly != plain.ReadOnly, d.Renews != plain.Renews:
+	case d.AdmitsClients != plain.AdmitsClients, d.ReadOnly != plain.ReadOnly, d.RenewsLease != plain.RenewsLease:
 		return "a guess decides who is admitted, or ends the lease"
-	case plain.Sheds:
+	case plain.ShedsClients:
 		return "it asks clients to leave although no server is better"
-	case (d.Health == nil || d.Serving == nil) && !d.Admits:
+	case (d.Health == nil || d.Serving == nil) && !d.AdmitsClients:
 		return "it advertises health, and admits nobody"
-	case d.ReadOnly && (d.Admits || d.Serving == nil):
+	case d.ReadOnly && (d.AdmitsClients || d.Serving == nil):
 		return "it advertises read-only mode while it serves"
 	case d.ReadOnly && (f.Withheld != nil || f.Retired != nil || f.Stopping):
 		return "it advertises read-only mode, and must not show its tree"
-	case d.Admits != (next.Why == nil):
+	case d.AdmitsClients != (next.Why == nil):
 		return "it refuses without a reason, or admits in spite of one"
-	case d.Admits && (f.Retired != nil || e == Tick && f.Withheld != nil):
+	case d.AdmitsClients && (f.Retired != nil || e == Tick && f.Withheld != nil):
 		return "it serves a tree that it must not show"
-	case d.Admits && old.Mode != Open && (e != Answered || f.Lease != nil || f.Copy):
+	case d.AdmitsClients && old.Mode != Open && (e != Answered || f.Lease != nil || f.Copy):
 		return "it opens without an answer, a lease or its own tree"
-	case d.Ages && (!d.Admits || !f.Listening):
+	case d.AgesSessions && (!d.AdmitsClients || !f.Listening):
 		return "sessions age while their clients are locked out"
 	case old.Mode >= Retired && next.Mode < old.Mode:
 		return "it returns from a final mode"
@@ -113,18 +113,18 @@ var (
 )
 
 // TestScenariosMatchTheirGoldenFiles runs the files in testdata. Each command is an event, and its arguments are the
-// facts that differ from those of a healthy server. With disks=(own,other,…), a memberstatus.Race first compares the
+// facts that differ from those of a healthy server. With disks=(own,other,…), a memberstatus.AsideTracker first compares the
 // delays of the servers that serve, out of three. Its verdict stays until the next comparison. Update the files with
 // -rewrite.
 func TestScenariosMatchTheirGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var state State
-		var race memberstatus.Race
+		var race memberstatus.AsideTracker
 		var verdict error
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			f, disks := parseFacts(t, d.CmdArgs)
 			if disks != nil {
-				verdict = race.Round(disks[0], disks[1:], 3)
+				verdict = race.Evaluate(disks[0], disks[1:], 3)
 			}
 			f.Aside = verdict
 			state = state.Next(lookUp(t, events, d.Cmd), f)
@@ -181,12 +181,12 @@ func describe(s State, d Duties) string {
 		}
 	}
 	note("serving", d.Serving == nil)
-	note("admits", d.Admits)
+	note("admits", d.AdmitsClients)
 	note("read-only", d.ReadOnly)
-	note("ages", d.Ages)
-	note("renews", d.Renews)
-	note("relays", d.Relays)
-	note("sheds", d.Sheds)
+	note("ages", d.AgesSessions)
+	note("renews", d.RenewsLease)
+	note("relays", d.AcceptsForwardedWrites)
+	note("sheds", d.ShedsClients)
 	text := strings.Join(words, " ")
 	if d.Health != nil {
 		text += fmt.Sprint("\nhealth: ", d.Health)

@@ -101,12 +101,12 @@ func (m *Manager) Refresh() {
 
 var errAskedToLeave = errors.New("session: the client is asked to move to a faster server")
 
-// StandAside sets whether this server has stepped aside, because a faster majority is serving. Call it several times a
+// SetSteppedAside sets whether this server has stepped aside, because a faster majority is serving. Call it several times a
 // second, from one goroutine at a time.
 //
 // When the server steps aside, its sessions get a full timeout. Each is then disconnected once: a client that comes
 // back has no better server, and stays.
-func (m *Manager) StandAside(aside bool) {
+func (m *Manager) SetSteppedAside(aside bool) {
 	was := m.aside.Swap(aside)
 	switch {
 	case aside && !was:
@@ -122,8 +122,8 @@ func (m *Manager) StandAside(aside bool) {
 	}
 }
 
-// StandsAside returns the value that was last passed to StandAside.
-func (m *Manager) StandsAside() bool { return m.aside.Load() }
+// SteppedAside returns the value that was last passed to SetSteppedAside.
+func (m *Manager) SteppedAside() bool { return m.aside.Load() }
 
 // askToLeave returns the connections to close now, and gives their clients a full timeout to move. It spares a new
 // connection for as long as a request may take, because many clients do not repeat their first request.

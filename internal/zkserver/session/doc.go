@@ -6,7 +6,7 @@
 //   - Session ids are unique and positive.
 //   - A session expires within milliseconds after its client has been silent for the timeout, and never
 //     earlier unless package crash ends it. An outage does not count, and short stalls count only once they add up
-//     to the timeout. A server that has stepped aside excuses less (StandAside).
+//     to the timeout. A server that has stepped aside excuses less (SetSteppedAside).
 //   - All ephemeral znodes of a session are deleted in one step. If they do not fit into one record, the session is
 //     first marked as ending, which its client sees as expired. The steps follow at once. If they stall, another
 //     server continues.

@@ -60,9 +60,9 @@ type Manager struct {
 
 	// These are read without a lock, so that a goroutine that hangs cannot keep the server from noticing that it is
 	// dead. leasedUntil and registrations only grow, and only under mu. A new registration raises registrations first.
-	leasedUntil   timeouts.Mark         // timeouts.Margin before the lease may end
+	leasedUntil   timeouts.Watermark    // timeouts.Margin before the lease may end
 	registrations atomic.Int64          // see Registration
-	aside         atomic.Bool           // see StandAside
+	aside         atomic.Bool           // see SetSteppedAside
 	renewErr      atomic.Pointer[error] // why the last renewal failed; it points to nil after a success
 	// askedToLeave has the IDs of the live sessions that were asked to leave since the server stepped aside.
 	askedToLeave sync.Map

@@ -39,7 +39,7 @@ func (m *Manager) OpenInProcess(ctx context.Context, timeout time.Duration) (Ses
 func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess bool) (Session, error) {
 	s, registration := Session{Timeout: m.negotiate(timeout)}, m.Registration()
 	_, _ = rand.Read(s.Password[:]) // never fails
-	if p := m.o.Replica.Provenance(); p.Founded != 0 {
+	if p := m.o.Replica.Provenance(); p.BootstrapZxid != 0 {
 		copy(s.Password[:], p.Tag[:])
 	}
 	for range maxOpenAttempts {
@@ -51,7 +51,7 @@ func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess boo
 			Timeout: int32(s.Timeout.Milliseconds()), Password: s.Password, Server: m.o.Server, Epoch: s.Epoch,
 			InProcess: inProcess,
 		}}
-		err := m.o.Committer.Ask(ctx, m.request(Session{}, op), func(out commit.Outcome) {
+		err := m.o.Committer.DoWithCallback(ctx, m.request(Session{}, op), func(out commit.Outcome) {
 			if out.Failure() == nil {
 				m.add(s, registration)
 			}
@@ -149,7 +149,7 @@ func (m *Manager) move(ctx context.Context, s Session, from string) (Session, er
 	op := tree.MoveSession{ID: s.ID, Shim: m.o.Server, Timeout: int32(s.Timeout.Milliseconds())}
 	request, registration := m.request(Session{}, op), m.Registration()
 	request.From = from
-	out := m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
+	out := m.o.Committer.DoWithCallback(ctx, request, func(out commit.Outcome) {
 		if out.Failure() == nil {
 			moved := s
 			moved.Epoch = out.Result.Epoch
@@ -173,7 +173,7 @@ func (m *Manager) Reclaim(ctx context.Context, s Session, from string) (epoch in
 	registration := m.Registration()
 	request := m.request(s, tree.MoveSession{ID: s.ID, Shim: m.o.Server, Timeout: int32(s.Timeout.Milliseconds())})
 	request.From = from
-	out := m.o.Committer.Ask(ctx, request, func(out commit.Outcome) {
+	out := m.o.Committer.DoWithCallback(ctx, request, func(out commit.Outcome) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if o := m.owned[s.ID]; out.Failure() == nil && o != nil && o.Epoch == s.Epoch {

@@ -132,7 +132,7 @@ func (m *Manager) Alive() error {
 var errLeaseOver = fmt.Errorf("%w: this server could not renew its lease in time", store.ErrUnavailable)
 
 // Leased returns the time until which the lease is certain to last.
-func (m *Manager) Leased() *timeouts.Mark { return &m.leasedUntil }
+func (m *Manager) Leased() *timeouts.Watermark { return &m.leasedUntil }
 
 // Registration returns a number that rises whenever this server has registered, before Leased advances. A session
 // from an earlier registration needs Reclaim.

@@ -14,9 +14,9 @@ type Limits struct {
 	Bytes int
 	// TargetBytes is the size in bytes at which the batch accepts no more requests, or 0 for no such size.
 	TargetBytes int
-	// Offices limits how many registrations may be created or deleted. A registration is the ephemeral znode of an
-	// active master or a region server (znode.Path.Office).
-	Offices int
+	// Registrations limits how many registrations may be created or deleted. A registration is the ephemeral znode of an
+	// active master or a region server (znode.Path.Registration).
+	Registrations int
 }
 
 // Batch plans requests into the transactions of one record. Later requests see the changes of earlier ones.
@@ -59,7 +59,7 @@ type Batch struct {
 	starts        []int           // for each of txns, the index of its first change in changes
 	changes       []record.Change // of all transactions, in order
 	bytes         int             // the size of txns and changes, as it counts against Limits.Bytes
-	registrations []Office        // in the order of changes
+	registrations []Registration  // in the order of changes
 }
 
 var _ View = (*Batch)(nil)
@@ -188,7 +188,7 @@ func (b *Batch) addTxn(r *Request, before mark, errs []error, err error) bool {
 const txnOverheadBytes = 50
 
 func (b *Batch) fits() bool {
-	return b.bytes <= b.limits.Bytes && len(b.registrations) <= b.limits.Offices
+	return b.bytes <= b.limits.Bytes && len(b.registrations) <= b.limits.Registrations
 }
 
 // Txns returns the transactions; there are none if every request failed or only checked

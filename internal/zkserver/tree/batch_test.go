@@ -127,7 +127,7 @@ func TestRecreatedZnodeInheritsNothing(t *testing.T) {
 
 // within returns a batch with that size limit.
 func (w *world) within(bytes int, noted func(znode.Path) bool) *tree.Batch {
-	b := tree.NewBatch(w.view(), w.next(), tree.Limits{Bytes: bytes, Offices: 9})
+	b := tree.NewBatch(w.view(), w.next(), tree.Limits{Bytes: bytes, Registrations: 9})
 	b.Noted = noted
 	return b
 }

@@ -10,7 +10,7 @@
 // use a Batch.
 //
 // For the ephemeral znodes that Batch.Noted selects, a Batch also records who created them and why they were
-// deleted. Batch.Offices lists the znodes of HBase's active masters and region servers that the batch creates
+// deleted. Batch.Registrations lists the znodes of HBase's active masters and region servers that the batch creates
 // or deletes. The store has a key for each of those.
 //
 // The source of truth is ZooKeeper 3.9: the classes PrepRequestProcessor, DataTree, DataNode, CreateMode,

@@ -230,10 +230,7 @@ func (m *model) one(r tree.Request, op tree.Op) (result tree.Result) {
 			m.changes++
 		}
 	case tree.DeleteEphemerals:
-		if result = a.deleteEphemerals(op.End, op.Most); result.Err == nil && m.sessions[op.End.ID].Timeout != 0 {
-			m.sessions[op.End.ID] = ending(m.sessions[op.End.ID])
-			m.changes++
-		}
+		result = a.deleteEphemerals(op.End, op.Most)
 	case tree.SetArrival:
 		result.Err = a.setArrival(op)
 	case tree.ForgetDepartures:
@@ -471,14 +468,6 @@ func (a attempt) deleteEphemerals(op tree.CloseSession, most int) (result tree.R
 	return result
 }
 
-// ending returns s without a timeout, and with a password that its client does not have.
-func ending(s record.Session) record.Session {
-	s.Timeout = 0
-	for i, b := range s.Password[:8] {
-		s.Password[i] = ^b
-	}
-	return s
-}
 
 func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	s, ok := a.sessions[op.ID]
@@ -492,7 +481,6 @@ func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	a.sessions[op.ID] = s
 	a.changes++
 	if op.Timeout == 0 {
-		a.sessions[op.ID] = ending(s)
 		return s.Epoch, nil
 	}
 	for p, n := range a.nodes {

@@ -223,13 +223,13 @@ func (r *runner) start(before *flight) *flight {
 func (r *runner) fill(f *flight, requests []tree.Request, most int) []tree.Request {
 	r.t.Helper()
 	for ; most > 0 && len(requests) > 0; most-- {
-		txns, registrations := encoded(f.Txns()), f.Offices()
+		txns, registrations := encoded(f.Txns()), f.Registrations()
 		result, ok := f.Add(requests[0])
 		if !ok {
 			if f.Len() == 0 {
 				r.t.Fatal("an empty batch refuses a request")
 			}
-			if !bytes.Equal(txns, encoded(f.Txns())) || !slices.Equal(registrations, f.Offices()) {
+			if !bytes.Equal(txns, encoded(f.Txns())) || !slices.Equal(registrations, f.Registrations()) {
 				r.t.Fatalf("the refused %#v changed the batch", requests[0].Op)
 			}
 			break
@@ -248,8 +248,8 @@ func encoded(txns []record.Txn) []byte {
 // arrive applies a batch, and checks that the result is what the batch predicted.
 func (r *runner) arrive(f *flight) {
 	r.t.Helper()
-	if n := len(encoded(f.Txns())); n > r.limits.Bytes || len(f.Offices()) > r.limits.Offices {
-		r.t.Fatalf("%d bytes and %d offices exceed %+v", n, len(f.Offices()), r.limits)
+	if n := len(encoded(f.Txns())); n > r.limits.Bytes || len(f.Registrations()) > r.limits.Registrations {
+		r.t.Fatalf("%d bytes and %d offices exceed %+v", n, len(f.Registrations()), r.limits)
 	}
 	f.SetView(r.view())
 	foretold := look(f, f.Txns())
@@ -262,7 +262,7 @@ func (r *runner) arrive(f *flight) {
 	if still := look(f, f.Txns()); !maps.Equal(still, is) {
 		r.t.Fatalf("behind the batch\n%+v, it is\n%+v", still, is)
 	}
-	for _, o := range f.Offices() {
+	for _, o := range f.Registrations() {
 		switch czxid, taken := r.registrations[o.Path]; {
 		case o.Node == nil && taken && czxid == o.Czxid:
 			delete(r.registrations, o.Path)
@@ -371,7 +371,7 @@ func TestModelAgreesWhereverBatchesEnd(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	one, all := func(*source) int { return 1 }, func(*source) int { return math.MaxInt }
 	some := func(src *source) int { return 1 + src.IntN(20) }
-	tight := tree.Limits{Bytes: 2000, Offices: 4}
+	tight := tree.Limits{Bytes: 2000, Registrations: 4}
 	for seed := range uint64(30) {
 		s := newScript(t, seed)
 		for _, test := range []struct {

@@ -10,8 +10,8 @@ import (
 // This file tracks registrations: the ephemeral znodes of HBase's active masters and region servers. The store has a
 // key of its own for each, beside the log.
 
-// Office describes the creation or deletion of a registration (znode.Path.Office).
-type Office struct {
+// Registration describes the creation or deletion of a registration (znode.Path.Registration).
+type Registration struct {
 	Path  znode.Path
 	Czxid znode.Zxid
 	// Node is the created znode, or nil if the znode with that Czxid is deleted.
@@ -23,19 +23,19 @@ func (p *plan) recordRegistration(path znode.Path, n *Node, created bool) {
 	if n.Owner.Kind() != znode.Ephemeral || !path.Office() {
 		return
 	}
-	o := Office{Path: path, Czxid: n.Czxid}
+	o := Registration{Path: path, Czxid: n.Czxid}
 	if created {
 		o.Node = &n.Node
 	}
 	p.registrations = append(p.registrations, o)
 }
 
-// Offices returns the registrations that the batch creates or deletes. It leaves out those that are both created and
+// Registrations returns the registrations that the batch creates or deletes. It leaves out those that are both created and
 // deleted within the batch.
-func (b *Batch) Offices() []Office {
-	var all []Office
+func (b *Batch) Registrations() []Registration {
+	var all []Registration
 	for _, o := range b.registrations {
-		all = slices.DeleteFunc(all, func(before Office) bool {
+		all = slices.DeleteFunc(all, func(before Registration) bool {
 			return before.Path == o.Path && before.Czxid == o.Czxid
 		})
 		if o.Node != nil || o.Czxid < b.first {

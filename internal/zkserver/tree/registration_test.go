@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// TestOffices checks that Offices lists each creation and deletion once, and omits znodes that exist only
+// TestOffices checks that Registrations lists each creation and deletion once, and omits znodes that exist only
 // within the batch.
 func TestOffices(t *testing.T) {
 	const path znode.Path = "/master"
@@ -43,7 +43,7 @@ func TestOffices(t *testing.T) {
 			last := w.tree.Zxid()
 			b, _ := w.planned(test.batch...)
 			var got []int
-			for _, o := range b.Offices() {
+			for _, o := range b.Registrations() {
 				got = append(got, int(max(o.Czxid-last, 0)))
 				if gone := o.Czxid <= last; gone != (o.Node == nil) || !gone && (o.Node.Czxid != o.Czxid || o.Node.Owner != znode.Owner(session)) {
 					t.Errorf("%+v, of %+v", o, o.Node)
@@ -60,7 +60,7 @@ func TestOffices(t *testing.T) {
 func TestRegistrationsPerBatchAreLimited(t *testing.T) {
 	w := newWorld(t)
 	w.do(create("/rs"), createMode("/rs/a", znode.ModeEphemeral), createMode("/rs/b", znode.ModeEphemeral))
-	b := tree.NewBatch(w.view(), w.next(), tree.Limits{Bytes: plenty.Bytes, Offices: 1})
+	b := tree.NewBatch(w.view(), w.next(), tree.Limits{Bytes: plenty.Bytes, Registrations: 1})
 	end := w.request(tree.CloseSession{ID: session})
 	if result := w.add(b, end)[0]; !errors.Is(result.Err, tree.ErrTooLarge) {
 		t.Errorf("two at once: %v", result.Err)

@@ -16,7 +16,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-var plenty = tree.Limits{Bytes: 1 << 30, Offices: 1 << 20}
+var plenty = tree.Limits{Bytes: 1 << 30, Registrations: 1 << 20}
 
 // world is a tree in memory, against which batches are planned and to which they are applied.
 type world struct {

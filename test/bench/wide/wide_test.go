@@ -127,7 +127,7 @@ func (q *quorum) fourLetterWord(word string) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	return zkclient.Ask(ctx, socket, word)
+	return zkclient.SendFourLetterWord(ctx, socket, word)
 }
 
 // measure makes a call while a client writes.

@@ -57,7 +57,7 @@ func loadDocument(t *testing.T, h http.Handler, path string) *openapi3.T {
 
 func TestDescriptionListsEveryRoute(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	h := api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{Version: "1.2.3"})
+	h := api.Handler((*front.Lookout)(apitest.Monitor(t, apitest.SampleQuorum())), api.Options{Version: "1.2.3"})
 	doc := loadDocument(t, h, "/v1/openapi.json")
 	if doc.OpenAPI != "3.1.0" || doc.Info.Version != "1.2.3" {
 		t.Errorf("OpenAPI %s of version %s", doc.OpenAPI, doc.Info.Version)
@@ -90,10 +90,10 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 		cluster string
 		quorum  func() *sourcetest.Quorum
 	}{
-		{"furnished", "hbase", apitest.Furnished},
-		{"bare", "a%2Fb", apitest.Furnished},
+		{"furnished", "hbase", apitest.SampleQuorum},
+		{"bare", "a%2Fb", apitest.SampleQuorum},
 		{"silent", "hbase", func() *sourcetest.Quorum {
-			q := apitest.Furnished()
+			q := apitest.SampleQuorum()
 			q.Conceal(apitest.ErrSilent)
 			return q
 		}},
@@ -101,17 +101,17 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			placeholders := strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a")
 			q := c.quorum()
-			l := apitest.Watched(t, q, "/hbase", "/a/b")
+			l := apitest.Monitor(t, q, "/hbase", "/a/b")
 			h := api.Handler((*front.Lookout)(l), api.Options{})
 			q.Delete("/hbase/rs/" + apitest.RS2.String())
 			q.Put("/hbase/table/a", []byte{}, 0)
-			apitest.Reach(t, l, func() bool { return len(l.Model().Events(0, 9).Events) > 1 })
+			apitest.Await(t, l, func() bool { return len(l.Model().Events(0, 9).Events) > 1 })
 			doc := loadDocument(t, h, "/v1/openapi.json")
 			for path := range doc.Paths.Map() {
 				checkResponse(t, doc, h, path, placeholders.Replace(path))
 			}
 			q.Go(apitest.ErrGone)
-			apitest.Reach(t, l, func() bool { return l.State().Problem != "" })
+			apitest.Await(t, l, func() bool { return l.State().Problem != "" })
 			for path := range doc.Paths.Map() {
 				checkResponse(t, doc, h, path, placeholders.Replace(path))
 			}
@@ -123,7 +123,7 @@ func TestLookupsFitTheirSchemas(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	hbase := fakehbase.Start(t)
 	hbase.Stock(apitest.RS1, apitest.Dead)
-	l := apitest.Looking(t, hbase.Meta, hbase.Master)
+	l := apitest.MonitorWithLookups(t, hbase.Meta, hbase.Master)
 	h := api.Handler((*front.Lookout)(l), api.Options{})
 	doc := loadDocument(t, h, "/v1/openapi.json")
 	for path, target := range map[string]string{
@@ -211,7 +211,7 @@ var (
 // An empty schema would accept any response, so the schemas must name the fields that responses have.
 func TestSchemasNameTheirFields(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
-	doc := loadDocument(t, api.Handler((*front.Lookout)(apitest.Watched(t, apitest.Furnished())), api.Options{}),
+	doc := loadDocument(t, api.Handler((*front.Lookout)(apitest.Monitor(t, apitest.SampleQuorum())), api.Options{}),
 		"/v1/openapi.json")
 	schema := doc.Components.Schemas["ListRegionServer"].Value
 	rows := schema.Properties["rows"].Value.Items.Value

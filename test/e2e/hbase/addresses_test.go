@@ -18,7 +18,7 @@ func TestAllAddressesChange(t *testing.T) {
 	page := manual.Read(t, "backups.md", "## All addresses have changed at once")
 	last, others := w.members[0], w.members[1:]
 
-	page.Says("Stop HBase and all members")
+	page.SkipPast("Stop HBase and all members")
 	for _, server := range w.cluster.Alive() {
 		w.terminate(server)
 	}
@@ -26,7 +26,7 @@ func TestAllAddressesChange(t *testing.T) {
 		w.must(m.Terminate(spare))
 	}
 
-	page.Says("put the new addresses into `members`, and into any option that has an old one")
+	page.SkipPast("put the new addresses into `members`, and into any option that has an old one")
 	members, quorum := peer.OtherPorts(t, last.Option("--members")), []string{}
 	for _, m := range w.members {
 		m.Drop("--members")
@@ -35,22 +35,22 @@ func TestAllAddressesChange(t *testing.T) {
 		quorum = append(quorum, m.Addr())
 	}
 
-	page.Says("On the member that stopped last, run [the commands above]")
+	page.SkipPast("On the member that stopped last, run [the commands above]")
 	w.must(command(w.scenario, last, "member", "survive", "--data-dir", last.DataDir()))
 	w.must(last.Restart())
 
-	page.Says("start them empty")
+	page.SkipPast("start them empty")
 	for _, m := range others {
 		w.must(os.RemoveAll(m.DataDir()))
 		w.must(m.Restart())
 	}
 
-	page.Says("Put the new addresses into `hbase.zookeeper.quorum`")
+	page.SkipPast("Put the new addresses into `hbase.zookeeper.quorum`")
 	options := w.cluster.Options()
 	options.Quorum = strings.Join(quorum, ",")
 	w.startCluster(options)
 
-	page.Says("`hquorum quorum` says 3 of 3, and `hquorum status` says HEALTHY")
+	page.SkipPast("`hquorum quorum` says 3 of 3, and `hquorum status` says HEALTHY")
 	w.awaitHealthy()
 	if output := w.ask(w.views()[0], "quorum"); !strings.Contains(output, "3 of 3") {
 		t.Errorf("hquorum quorum: got %s; want 3 of 3", output)

@@ -96,7 +96,7 @@ var version = flag.String("zookeeper", "", "the version of ZooKeeper to move; th
 type zookeepers struct {
 	servers []*peer.ZooKeeper
 	*ensemble.Ensemble
-	standaloneRestarts atomic.Bool // see peer.Impatient
+	standaloneRestarts atomic.Bool // see peer.ReconnectDialer
 }
 
 func startEnsemble(t *testing.T) *zookeepers { return startEnsembleWith(t, peer.ZooKeeperOptions{}) }

@@ -134,7 +134,7 @@ type counter struct {
 
 func newCounter(t *testing.T, z *zookeepers, i int) *counter {
 	t.Helper()
-	dial := peer.Impatient(&z.standaloneRestarts, timeout*time.Millisecond/4)
+	dial := peer.ReconnectDialer(&z.standaloneRestarts, timeout*time.Millisecond/4)
 	conn, _, err := zk.Connect(z.addresses(), timeout*time.Millisecond, zk.WithDialer(dial), peer.Silent)
 	if err != nil {
 		t.Fatal(err)

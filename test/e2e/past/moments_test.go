@@ -93,8 +93,8 @@ func expectReplayMatches(t *testing.T, data string, m moment) {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(t.Context())
-	sink := &stoppingSink{Mirror: &sourcetest.Mirror{}, reached: quorum.There, end: end}
-	if err := quorum.Follow(ctx, sink); t.Context().Err() != nil || !quorum.There() {
+	sink := &stoppingSink{Mirror: &sourcetest.Mirror{}, reached: quorum.ReachedPoint, end: end}
+	if err := quorum.Follow(ctx, sink); t.Context().Err() != nil || !quorum.ReachedPoint() {
 		t.Fatalf("%+v: %v", m.at, err)
 	}
 	got, _ := sink.Tree()

@@ -197,7 +197,7 @@ func (d *day) expectAllDecodes() {
 	ended := make(chan error, 1)
 	go func() { ended <- history.Follow(ctx, sink) }()
 	defer cancel()
-	poll.Until(d.t, waitLimit, "the end of the history", history.There)
+	poll.Until(d.t, waitLimit, "the end of the history", history.ReachedPoint)
 	cancel()
 	err = <-ended
 	if !errors.Is(err, context.Canceled) || !sink.sawDropped || len(sink.empty) > 0 {

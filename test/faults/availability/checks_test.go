@@ -130,7 +130,7 @@ const maxReplyAge = 2 * time.Second
 
 // checkReplyAges checks how stale the replies were. The age of a reply is the time from the commit of the first record
 // after the reply's zxid until the request was sent. Replies during faults are ignored.
-func checkReplyAges(h *judge.History, records []judge.Shown, out *Result) (violations []judge.Violation) {
+func checkReplyAges(h *judge.History, records []judge.RecordEnd, out *Result) (violations []judge.Violation) {
 	for _, c := range h.Conns {
 		var asked []time.Duration
 		for _, e := range c.Log {

@@ -22,8 +22,8 @@ type client struct {
 
 func (w *world) newClient(name string, home int, rng *rand.Rand, timeout time.Duration) *client {
 	c := &client{w: w, home: home, Client: &recorded.Client{Name: name, Rec: w.rec, Rand: rng, Timeout: timeout}}
-	c.Rest = func() time.Duration { return time.Duration(20+rng.IntN(200)) * time.Millisecond }
-	c.Beat = func() time.Duration { return timeout / 4 }
+	c.ReconnectDelay = func() time.Duration { return time.Duration(20+rng.IntN(200)) * time.Millisecond }
+	c.PingInterval = func() time.Duration { return timeout / 4 }
 	c.Dial = func(context.Context) (net.Conn, *judge.Conn, error) {
 		n := home
 		if n < 0 {

@@ -27,7 +27,7 @@ type mutant struct {
 
 var planted = []mutant{
 	{name: "a write is answered before it is committed", faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
-		"internal/zkserver/commit/send.go", "return c.o.Store.Commit(ctx, txn)\n",
+		"internal/zkserver/commit/pipeline.go", "return c.o.Store.Commit(ctx, txn)\n",
 		"rev, err := c.o.Store.Commit(ctx, txn)\n" +
 			"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
 			"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
@@ -49,7 +49,7 @@ var planted = []mutant{
 	}},
 	{name: "a server writes behind a record that it does not know", faults: []string{"writer-stop"}, edits: []edit{{
 		"internal/zkserver/commit/pipeline.go", "c.propose(b, c.flights[:c.proposed])",
-		"if c.number >= 100 {\nb.txn.Compares = nil\n}\nc.propose(b, c.flights[:c.proposed])",
+		"if c.lastNumber >= 100 {\nb.txn.Compares = nil\n}\nc.propose(b, c.flights[:c.proposed])",
 	}}},
 	{name: "any password resumes a session", faults: []string{"client-reset"}, edits: []edit{{
 		"internal/zkserver/session/open.go", "subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
@@ -57,7 +57,7 @@ var planted = []mutant{
 	}}},
 	{name: "what may have been done is tried again", faults: []string{"shim-lost-answers"}, edits: []edit{
 		{"internal/zkserver/commit/applier.go", "return b.record.Head == rec.Head", "return false"},
-		{"internal/zkserver/replica/servers.go", "return r.recent[i] == h, true", "return false, true"},
+		{"internal/zkserver/replica/metadata.go", "return r.recentHeads[i] == h, true", "return false, true"},
 	}},
 	{name: "the silence of clients is measured by the wall clock", faults: []string{"shim-clock"}, edits: []edit{{
 		"internal/zkserver/session/manager.go", "return time.Since(m.start)", "return time.Duration(time.Now().UnixNano() - m.start.UnixNano())",
@@ -68,22 +68,22 @@ var planted = []mutant{
 		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
 	}}},
 	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/zkserver/crash/judge.go", "return !accepts && unprompted && !p.shared && p.direct(),",
+		"internal/zkserver/crash/verdict.go", "return !accepts && unprompted && !p.portShared && p.direct(),",
 		"return true || unprompted,",
 	}, {
-		"internal/zkserver/crash/judge.go", "if t.Lives || s.vanished && t.LineOpen {", "if t.Lives && false {",
+		"internal/zkserver/crash/verdict.go", "if t.Alive || s.vanished && t.IdleConnOpen {", "if t.Alive && false {",
 	}, { // this wait outlasts the absences of the test's region servers
-		"internal/zkserver/crash/judge.go", "time.Since(s.since) < s.report.patience():", "false:",
+		"internal/zkserver/crash/verdict.go", "time.Since(s.since) < s.report.nextDueWithin():", "false:",
 	}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
-		{"internal/storage/checksum/verify.go", "s.sealed && s.total != s.seal.total", "false"},
+		{"internal/storage/checksum/seal.go", "s.sealed && s.total != s.seal.total", "false"},
 		{"internal/zkserver/check.go", "known && theirs.Zxid != 0", "known && false"},
 	}},
 	{name: "sessions age while the disks hang", faults: []string{"etcd-hung-disks"}, edits: []edit{{
 		"internal/zkserver/session/expire.go", "m.paused = !m.storeAnswers()", "m.paused = false",
 	}}},
 	{name: "no crash is noticed", faults: []string{"client-delay"}, edits: []edit{{
-		"internal/zkserver/crash/judge.go", "d.o.Sessions.EndCrashed(p.id, epoch, p.absent)", "_ = epoch",
+		"internal/zkserver/crash/verdict.go", "d.o.Sessions.EndCrashed(p.id, epoch, p.absentSince)", "_ = epoch",
 	}}},
 }
 

@@ -18,11 +18,11 @@ const aftermath = 3 * time.Second
 func releaseReplies(ctx context.Context, r *recorded.Recorder, t *truth) {
 	for {
 		select {
-		case <-r.Told():
+		case <-r.HeldSignal():
 		case <-ctx.Done():
 			return
 		}
-		for n := r.Kept(); n > 0; n = r.Kept() {
+		for n := r.HeldCount(); n > 0; n = r.HeldCount() {
 			if t.catchUp(ctx) != nil {
 				return
 			}

@@ -219,14 +219,14 @@ func (w *world) heal(out *Result) {
 // unserved waits until every client was served from now on: it has had an answer, and if it writes
 // one to a write. It returns a client that was not after patience, "" if all were.
 func (w *world) unserved(patience time.Duration) (name string) {
-	waiting := map[*client]recorded.Tally{}
+	waiting := map[*client]recorded.ReplyCounts{}
 	for _, c := range w.clients {
-		c.Set(func() { waiting[c] = c.Tally })
+		c.Set(func() { waiting[c] = c.Counts })
 	}
 	w.await(patience, func() bool {
 		for c, was := range waiting {
 			c.Set(func() {
-				if c.Tally.Answers > was.Answers && (c.Tally.Writes > was.Writes || !c.writes()) {
+				if c.Counts.Answers > was.Answers && (c.Counts.Writes > was.Writes || !c.writes()) {
 					delete(waiting, c)
 				}
 			})
@@ -260,7 +260,7 @@ func (w *world) farewell() {
 		}
 		c.Ask(ops...)
 	}
-	w.await(10*time.Second, func() bool { return w.firstBusyClient() == "" && w.rec.Kept() == 0 })
+	w.await(10*time.Second, func() bool { return w.firstBusyClient() == "" && w.rec.HeldCount() == 0 })
 	left := time.Duration(0)
 	for i, c := range w.clients {
 		c.Complete()
@@ -280,7 +280,7 @@ func (w *world) farewell() {
 			c.Ask(wire.Op{Code: wire.CloseSession})
 		}
 	}
-	w.await(5*time.Second, func() bool { return !slices.ContainsFunc(w.clients, (*client).Connected) && w.rec.Kept() == 0 })
+	w.await(5*time.Second, func() bool { return !slices.ContainsFunc(w.clients, (*client).Connected) && w.rec.HeldCount() == 0 })
 }
 
 // verdict judges what was recorded.

@@ -58,7 +58,7 @@ func TestAges(t *testing.T) {
 			Trouble: c.trouble,
 			Conns:   []*judge.Conn{{Log: []judge.Entry{asked(1, c.asked, read), answered(2, c.zxid, wire.OK, nil)}}},
 		}
-		records := []judge.Shown{{Zxid: 1, At: time.Second}, {Zxid: 2, At: 2 * time.Second}}
+		records := []judge.RecordEnd{{Zxid: 1, At: time.Second}, {Zxid: 2, At: 2 * time.Second}}
 		if got := checkReplyAges(h, records, &Result{}); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}

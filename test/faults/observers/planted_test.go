@@ -27,13 +27,13 @@ import (
 var plants = []struct{ part, file, function, faults string }{
 	{"model", "hbasemodel/origin.go", "newNode", "panic"},
 	{"model", "hbasemodel/cluster.go", "set", "hang"}, // under the model's lock
-	{"doctor", "internal/monitor/doctor/examiner.go", "Examine", "panic hang"},
+	{"doctor", "internal/monitor/doctor/evaluator.go", "Evaluate", "panic hang"},
 	{"prober", "internal/monitor/probe/prober.go", "findClusters", "panic hang"},
-	{"aborts", "internal/monitor/probe/fetch.go", "hasWebUI", "panic hang"},
+	{"aborts", "internal/monitor/probe/aborts.go", "hasWebUI", "panic hang"},
 	{"history", "internal/zkserver/history/load.go", "sample", "panic hang"},
 	{"history", "internal/zkserver/history/keeper.go", "translate", "panic"},
 	{"past", "internal/monitor/replay/reading.go", "readFiles", "panic hang"},
-	{"crash-detection", "internal/zkserver/crash/unseen.go", "markShared", "panic hang"}, // under the detector's lock
+	{"crash-detection", "internal/zkserver/crash/port.go", "markSharedPorts", "panic hang"}, // under the lock
 	{"guard", "internal/hbase/guard/guard.go", "Check", "panic hang"},
 	{"hooks", "internal/zkserver/authors.go", "applied", "panic"},
 	{"pages", "internal/web/dashboard/pageview.go", "view", "panic hang"},

@@ -63,14 +63,14 @@ func (d *drill) deletedHBase() {
 // restore restores last.snap, which must contain the tree given as saved.
 func (d *drill) restore(saved tree) {
 	page := manual.Read(d.T, "backups.md", "## Restoring")
-	page.Says("A restore ends all sessions")
-	page.Says("Stop all members, and move what is left of `/var/lib/hquorum` aside")
+	page.SkipPast("A restore ends all sessions")
+	page.SkipPast("Stop all members, and move what is left of `/var/lib/hquorum` aside")
 	d.each(stop, d.servers...)
 	for _, h := range d.servers {
 		d.must(os.Rename(h.DataDir(), filepath.Join(d.TempDir(), "aside")))
 	}
 	d.run(d.servers[0], page.Code("hquorum "))
-	page.Says("Start that member, and then the empty ones")
+	page.SkipPast("Start that member, and then the empty ones")
 	d.each(start, d.servers[0])
 	d.each(launch, d.servers[1:]...)
 	d.tree, d.sessionsEnd, d.historyServer = saved, true, nil
@@ -80,7 +80,7 @@ func (d *drill) replacedMachine() {
 	lost := d.servers[2]
 	d.each(kill, lost)
 	d.work()
-	manual.Read(d.T, "operations.md", "## Replacing a lost machine").Says("Start it with an empty data directory")
+	manual.Read(d.T, "operations.md", "## Replacing a lost machine").SkipPast("Start it with an empty data directory")
 	d.each(wipe, lost)
 	d.each(launch, lost)
 }
@@ -88,20 +88,20 @@ func (d *drill) replacedMachine() {
 // newAddresses gives all members other peer ports at once.
 func (d *drill) newAddresses() {
 	page := manual.Read(d.T, "backups.md", "## All addresses have changed at once")
-	page.Says("Stop HBase and all members")
+	page.SkipPast("Stop HBase and all members")
 	last, others := d.servers[0], d.servers[1:]
 	d.each(stop, others...)
 	d.each(stop, last)
-	page.Says("put the new addresses into `members`")
+	page.SkipPast("put the new addresses into `members`")
 	members := peer.OtherPorts(d.T, last.Option("--members"))
 	for _, h := range d.servers {
 		h.Drop("--members")
 		h.Replace(h.Binary(), "--members", members)
 	}
-	page.Says("On the member that stopped last, run [the commands above]")
+	page.SkipPast("On the member that stopped last, run [the commands above]")
 	d.runCommands(last, d.surviveCommands())
 	d.each(launch, last)
-	page.Says("start them empty")
+	page.SkipPast("start them empty")
 	d.each(wipe, others...)
 	d.awaitSurvivor()
 }
@@ -118,13 +118,13 @@ func (d *drill) lostTree() {
 		d.must(err)
 	}
 	page := manual.Read(d.T, "etcd.md", "## A lost tree")
-	page.Says("**Loses:** all sessions")
-	page.Says("the only copy is in the servers' memory")
-	page.Says("Stop all servers")
+	page.SkipPast("**Loses:** all sessions")
+	page.SkipPast("the only copy is in the servers' memory")
+	page.SkipPast("Stop all servers")
 	d.each(stop, d.servers...)
 	d.runCommands(d.servers[0], page.Block())
 	d.runCommands(d.servers[0], page.Block())
-	page.Says("Start the servers")
+	page.SkipPast("Start the servers")
 	d.each(launch, d.servers...)
 	d.sessionsEnd = true
 }

@@ -24,13 +24,13 @@ func (d *drill) restoredEtcd() {
 	}
 
 	page := manual.Read(d.T, "etcd.md", "## Restoring etcd")
-	page.Says("Stop all servers")
+	page.SkipPast("Stop all servers")
 	d.each(stop, d.servers[:2]...)
 	d.must(d.etcd.Restore(d.Context(), backup))
 	d.must(d.etcd.Restart())
-	page.Says("Start each server")
-	page.Says("`--restored`")
-	page.Says("in any order")
+	page.SkipPast("Start each server")
+	page.SkipPast("`--restored`")
+	page.SkipPast("in any order")
 	d.tree, d.sessionsEnd = saved, true
 	d.shuffle()
 	for i, h := range d.servers {

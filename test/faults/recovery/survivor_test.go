@@ -24,12 +24,12 @@ func TestMain(m *testing.M) {
 // surviveCommands returns the manual's commands for the last surviving member, without the one that starts it.
 func (d *drill) surviveCommands() string {
 	page := manual.Read(d.T, "backups.md", "Two of three disks are lost")
-	page.Says("it ends all sessions")
+	page.SkipPast("it ends all sessions")
 	commands, starts := strings.CutSuffix(page.Block(), "systemctl start hquorum\n")
 	if !starts {
 		d.Fatalf("got the commands %q; want the last one to start hquorum", commands)
 	}
-	page.Says("start them empty")
+	page.SkipPast("start them empty")
 	return commands
 }
 

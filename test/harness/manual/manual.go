@@ -23,7 +23,7 @@ func Read(t *testing.T, page, from string) *Passage {
 	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
 	peer.Need(t, err)
 	p := &Passage{t, page + ", " + from, string(text)}
-	p.Says(from)
+	p.SkipPast(from)
 	p.text, _, _ = strings.Cut(p.text, "\n## ")
 	return p
 }
@@ -40,9 +40,9 @@ func (p *Passage) next(pattern string) string {
 	return found
 }
 
-// Says checks that the passage mentions a step, and advances past it. It is for steps without a command, which the
+// SkipPast checks that the passage mentions a step, and advances past it. It is for steps without a command, which the
 // caller performs itself.
-func (p *Passage) Says(step string) {
+func (p *Passage) SkipPast(step string) {
 	p.t.Helper()
 	p.next(strings.ReplaceAll(regexp.QuoteMeta(step), " ", `\s+`))
 }

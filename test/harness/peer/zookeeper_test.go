@@ -21,7 +21,7 @@ func TestZooKeeperKeepsDataAndAddressOverKill(t *testing.T) {
 	}
 	peer.Own(t, server)
 	var restarted atomic.Bool
-	client := peer.ClientThrough(t, peer.Impatient(&restarted, time.Second), server.Addr(), 4*time.Second)
+	client := peer.ClientThrough(t, peer.ReconnectDialer(&restarted, time.Second), server.Addr(), 4*time.Second)
 	if _, err := client.Create("/kept", []byte("v"), zk.FlagEphemeral, zk.WorldACL(zk.PermAll)); err != nil {
 		t.Fatal(err)
 	}

@@ -100,7 +100,7 @@ func TestTwoVolumesLost(t *testing.T) {
 	q.kubectl("wait", "pod/"+members[1], "--for=condition=Ready=false", "--timeout=5m")
 	page := q.page("## Recovery")
 	q.paste(page.Block())
-	page.Says("only if two volumes are lost")
+	page.SkipPast("only if two volumes are lost")
 	q.paste(page.Block())
 	q.wantFilled(members...)
 	q.wantQuorum("3 of 3")

@@ -55,8 +55,8 @@ func TestShrinkSkipped(t *testing.T) {
 	t.Parallel()
 	q := deployFive(t)
 	page := q.page("### Shrinking")
-	page.Says("first return to the former size")
-	page.Says("run this anyway")
+	page.SkipPast("first return to the former size")
+	page.SkipPast("run this anyway")
 	toOne := strings.NewReplacer("hquorum-4", "hquorum-2", "hquorum-3", "hquorum-1").Replace(page.Block())
 
 	q.apply(former, "")

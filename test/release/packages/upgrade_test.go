@@ -84,7 +84,7 @@ func roll(t *testing.T, members []*machine, file, release string) {
 	page := manual.Read(t, "upgrades.md", "Read the [changelog]")
 	members[0].run("cd $(mktemp -d) && " + page.Code("hquorum snapshot save"))
 	quorum := page.Code("hquorum quorum")
-	page.Says("and the leader last")
+	page.SkipPast("and the leader last")
 	leader := slices.IndexFunc(members, func(m *machine) bool {
 		out, err := peer.FourLetters(m.listen, "srvr")
 		return err == nil && strings.Contains(out, "Mode: leader")
@@ -92,7 +92,7 @@ func roll(t *testing.T, members []*machine, file, release string) {
 	if leader < 0 {
 		t.Fatal("no member leads")
 	}
-	page.Says("Install the new package there")
+	page.SkipPast("Install the new package there")
 	for _, m := range slices.Concat(members[leader+1:], members[:leader+1]) {
 		settings, before := m.run("cat /etc/hquorum/hquorum.*"), m.pid()
 		m.run(apt.upgrade + " " + file)
@@ -105,7 +105,7 @@ func roll(t *testing.T, members []*machine, file, release string) {
 			t.Errorf("the settings have changed to %s", now)
 		}
 	}
-	page.Says("shows the new version everywhere")
+	page.SkipPast("shows the new version everywhere")
 	members[0].until("all run "+release, func() bool { return strings.Count(members[0].run(quorum), release) >= 3 })
 	t.Log(members[0].run(quorum + "; " + page.Code("hquorum doctor") + " || true"))
 }

@@ -393,18 +393,18 @@ func Versions(h *History, path string) []Version {
 	return out
 }
 
-// Shown is the last zxid of a record, with the revision and the time at which it was stored.
-type Shown struct {
+// RecordEnd is the last zxid of a record, with the revision and the time at which it was stored.
+type RecordEnd struct {
 	Revision, Zxid int64
 	At             time.Duration
 }
 
 // Records returns the end of each record in the log. It skips unreadable records.
-func Records(h *History) []Shown {
-	var out []Shown
+func Records(h *History) []RecordEnd {
+	var out []RecordEnd
 	for _, c := range h.Changes {
 		if s, err := decodeChange(c); err == nil && s.log != nil {
-			out = append(out, Shown{c.Revision, s.log.zxid, c.At})
+			out = append(out, RecordEnd{c.Revision, s.log.zxid, c.At})
 		}
 	}
 	return out

@@ -29,9 +29,9 @@ type Client struct {
 	// Dial connects to a server, and returns a log that names the server for package judge.
 	Dial func(context.Context) (net.Conn, *judge.Conn, error)
 	// These return the delay between two connections, and the interval between two pings.
-	Rest, Beat func() time.Duration
-	// Meddle, if set, returns the frames to deliver in place of a frame from the server.
-	Meddle func(wire.Frame) []wire.Frame
+	ReconnectDelay, PingInterval func() time.Duration
+	// MutateFrame, if set, returns the frames to deliver in place of a frame from the server.
+	MutateFrame func(wire.Frame) []wire.Frame
 
 	mu sync.Mutex
 	// mu guards the remaining fields. Other packages use them only inside Set.
@@ -41,7 +41,7 @@ type Client struct {
 	Away     bool // it does not reconnect
 	Watches  rearm.Watches
 	Versions map[string]int32 // as last seen
-	Tally    Tally
+	Counts   ReplyCounts
 
 	password []byte
 	zxid     int64
@@ -49,8 +49,8 @@ type Client struct {
 	conn     *connection
 }
 
-// Tally counts the replies that a client has received, except to pings.
-type Tally struct{ Answers, Writes int }
+// ReplyCounts counts the replies that a client has received, except to pings.
+type ReplyCounts struct{ Answers, Writes int }
 
 // connection is the client's end of a connection.
 type connection struct {
@@ -84,7 +84,7 @@ func (c *Client) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		var rest time.Duration
 		var away bool
-		c.Set(func() { rest, away = c.Rest(), c.Away })
+		c.Set(func() { rest, away = c.ReconnectDelay(), c.Away })
 		if !away {
 			c.connect(ctx)
 		}
@@ -161,8 +161,8 @@ func (c *Client) read(conn *connection) error {
 			Xid: int32(binary.BigEndian.Uint32(raw)), Zxid: int64(binary.BigEndian.Uint64(raw[4:])),
 			Err: wire.Err(binary.BigEndian.Uint32(raw[12:])), Body: raw[16:],
 		}}
-		if c.Meddle != nil {
-			frames = c.Meddle(frames[0])
+		if c.MutateFrame != nil {
+			frames = c.MutateFrame(frames[0])
 		}
 		for _, f := range frames {
 			c.handleFrame(conn, f)
@@ -265,7 +265,7 @@ func (c *Client) handleFrame(conn *connection, f wire.Frame) {
 	conn.pending = conn.pending[1:]
 	c.Watches.Answered(s.op, f.Err)
 	if s.op.Code != wire.Ping {
-		c.Tally.Answers++
+		c.Counts.Answers++
 	}
 	a := Answer{Err: f.Err}
 	if f.Err == wire.OK {
@@ -274,7 +274,7 @@ func (c *Client) handleFrame(conn *connection, f wire.Frame) {
 			c.Versions[s.op.Path] = a.Reply.Stat.Version
 		}
 		if IsWrite(s.op.Code) {
-			c.Tally.Writes++
+			c.Counts.Writes++
 		}
 	}
 	if s.op.Code == wire.CloseSession && f.Err == wire.OK {
@@ -299,7 +299,7 @@ func IsWrite(code wire.OpCode) bool {
 func (c *Client) ping(ctx context.Context, conn *connection) {
 	for {
 		var beat time.Duration
-		c.Set(func() { beat = c.Beat() })
+		c.Set(func() { beat = c.PingInterval() })
 		_ = timeouts.Sleep(ctx, beat)
 		if ctx.Err() != nil {
 			return

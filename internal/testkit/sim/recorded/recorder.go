@@ -102,11 +102,11 @@ func (r *Recorder) addReceived(c *judge.Conn, e judge.Entry, after func()) {
 	}
 }
 
-// Told returns a channel that signals when an entry has been held back.
-func (r *Recorder) Told() <-chan struct{} { return r.heldSignal }
+// HeldSignal returns a channel that signals when an entry has been held back.
+func (r *Recorder) HeldSignal() <-chan struct{} { return r.heldSignal }
 
-// Kept returns the number of entries that are held back.
-func (r *Recorder) Kept() int {
+// HeldCount returns the number of entries that are held back.
+func (r *Recorder) HeldCount() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.held)

@@ -49,7 +49,7 @@ func (h *host) start(rough bool) error {
 	c := zkserver.Config{
 		ID: h.name, Log: h.a.o.Log.With().Str("shim", fmt.Sprintf("%s.%d", h.name, h.lives)).Logger(),
 		TickTime: h.a.o.Timeout / 2, MinSessionTimeout: h.a.o.Timeout, MaxSessionTimeout: 4 * h.a.o.Timeout,
-		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.Noted(string(p), nil) },
+		MaxClientCnxns: -1, Noted: func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) },
 	}
 	h.mu.Unlock()
 	recover := func() error { return nil }
