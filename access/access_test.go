@@ -99,7 +99,9 @@ func bounded(t *testing.T, d time.Duration) context.Context {
 // whoAmI asks the server over package client.
 func whoAmI(t *testing.T, address string, a access.Access) []string {
 	t.Helper()
-	s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+	s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{
+		Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +200,9 @@ func TestGoZookeeperComesIn(t *testing.T) {
 func enter(t *testing.T, address string, a access.Access) error {
 	t.Helper()
 	if a.SASL != nil {
-		s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+		s, err := zkclient.Connect(bounded(t, 20*time.Second), zkclient.Options{
+			Servers: []string{address}, Access: a, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second,
+		})
 		if err == nil {
 			s.Close()
 		}

@@ -126,7 +126,8 @@ func (s *service) quorumRoutes(api quorumAPI) {
 			if err := s.checkNotLater("since", in.Since.Add(-maxClockSkew)); err != nil {
 				return nil, err
 			}
-			h, err := s.l.History(ctx, sourceapi.ChangeFilter{Path: in.Path, Below: in.Below, Since: in.Since}, in.Limit)
+			filter := sourceapi.ChangeFilter{Path: in.Path, Below: in.Below, Since: in.Since}
+			h, err := s.l.History(ctx, filter, in.Limit)
 			return &History{s.l.State(), h}, asked(err)
 		})
 	get(api, "/v1/diff", tagQuorum, "What has changed since a given time",

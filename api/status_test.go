@@ -13,7 +13,8 @@ func TestStatusKeepsTheClustersWhileTheQuorumIsAway(t *testing.T) {
 	l := watched(t, q)
 	h := Handler((*front.Lookout)(l), Options{})
 	all := read[Status](t, h, "/v1/status")
-	if all.State.Phase != monitor.Watching || all.About == nil || all.About.Kind != "hquorum" || len(all.Clusters) != 1 {
+	if all.State.Phase != monitor.Watching || all.About == nil || all.About.Kind != "hquorum" ||
+		len(all.Clusters) != 1 {
 		t.Fatalf("%+v", all)
 	}
 	c := all.Clusters[0]
@@ -24,7 +25,8 @@ func TestStatusKeepsTheClustersWhileTheQuorumIsAway(t *testing.T) {
 
 	q.Go(errGone)
 	reach(t, l, func() bool { return l.State().Phase == monitor.Gone })
-	if all := read[Status](t, h, "/v1/status"); all.State.Phase != monitor.Gone || all.About != nil || len(all.Clusters) != 1 {
+	if all := read[Status](t, h, "/v1/status"); all.State.Phase != monitor.Gone || all.About != nil ||
+		len(all.Clusters) != 1 {
 		t.Errorf("while the quorum is away: %+v", all)
 	}
 }

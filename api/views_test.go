@@ -99,7 +99,8 @@ func TestSessions(t *testing.T) {
 func TestSummary(t *testing.T) {
 	h := Handler((*front.Lookout)(watched(t, furnished(), "/hbase", "/a/b")), Options{})
 	s := read[Summary](t, h, "/v1/clusters/hbase")
-	if s.Cluster.Parent != "/hbase" || s.Master.Server != active || len(s.Meta) != 2 || s.State.Phase != monitor.Watching {
+	if s.Cluster.Parent != "/hbase" || s.Master.Server != active || len(s.Meta) != 2 ||
+		s.State.Phase != monitor.Watching {
 		t.Errorf("%+v", s)
 	}
 	if s := read[Summary](t, h, "/v1/clusters/a%2Fb"); s.Cluster.Parent != "/a/b" || s.Master != nil {
@@ -236,7 +237,8 @@ func TestQuorumGone(t *testing.T) {
 			t.Errorf("%s: %+v", target, a.State)
 		}
 	}
-	if s := read[State](t, h, "/v1/state"); s.Phase != monitor.Gone || s.Observed == nil || s.Observed.Zxid != q.Zxid() {
+	if s := read[State](t, h, "/v1/state"); s.Phase != monitor.Gone || s.Observed == nil ||
+		s.Observed.Zxid != q.Zxid() {
 		t.Errorf("%+v", s)
 	}
 }

@@ -188,7 +188,9 @@ func TestJava(t *testing.T) {
 // Whatever became of the create that lost its answer, there is one term, and the
 // znode is its own.
 func TestUnknownOutcome(t *testing.T) {
-	for _, outcome := range []memstore.Outcome{memstore.LostAnswer, memstore.LostRequest, memstore.Late, memstore.Unavailable} {
+	for _, outcome := range []memstore.Outcome{
+		memstore.LostAnswer, memstore.LostRequest, memstore.Late, memstore.Unavailable,
+	} {
 		bubble(t, func(t *testing.T, r *rig) {
 			a, see := r.candidate("a", 1), plain(t, r.server)
 			r.failing(outcome, 200*time.Millisecond)

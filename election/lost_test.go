@@ -96,7 +96,9 @@ func TestTheServerLosesTheStore(t *testing.T) {
 			for before := term.Deadline(); term.Deadline().Equal(before); { // until it has just heard from the quorum
 				time.Sleep(time.Millisecond)
 			}
-			away := memstore.Hook(func(memstore.Call) memstore.Fault { return memstore.Fault{Outcome: memstore.Unavailable} })
+			away := memstore.Hook(func(memstore.Call) memstore.Fault {
+				return memstore.Fault{Outcome: memstore.Unavailable}
+			})
 			r.hook.Store(&away)
 			time.Sleep(time.Until(term.Deadline()))
 			if !exists(t, see, master) {

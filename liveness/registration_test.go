@@ -103,7 +103,8 @@ func TestComesBack(t *testing.T) {
 			t.Errorf("told %v later", time.Since(cut))
 		}
 		// Heard last a look ago at most.
-		if left := s.Left(); left > timeout-timeout/10 || left < timeout-timeout/10-timeout/zkclient.ReadsPerTimeout || s.Err == nil {
+		if left := s.Left(); left > timeout-timeout/10 ||
+			left < timeout-timeout/10-timeout/zkclient.ReadsPerTimeout || s.Err == nil {
 			t.Errorf("%+v, left %v", s, left)
 		}
 		time.Sleep(timeout / 2)

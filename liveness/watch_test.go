@@ -281,7 +281,8 @@ func TestZooKeeper(t *testing.T) {
 
 func TestCausesOverTheClientPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		expect(t, silentFleet(t, serve(t, "here", memstore.New())), "BackendStall 5 of 5 region servers lost their sessions")
+		expect(t, silentFleet(t, serve(t, "here", memstore.New())),
+			"BackendStall 5 of 5 region servers lost their sessions")
 	})
 }
 

@@ -32,7 +32,9 @@ func (l *Locator) attempt(ctx context.Context, f func(asker) error) (read time.T
 		}
 		fault := &MetaError{Server: m.Server, Gone: !m.ServerLives && !l.quorum.isCopy()}
 		if !fault.Gone {
-			err := hbaseclient.CallUnlessSilent(&l.silence, m.Server, l.o.Now, func() error { return f(asker{l.rpc, m.Server}) })
+			err := hbaseclient.CallUnlessSilent(&l.silence, m.Server, l.o.Now, func() error {
+				return f(asker{l.rpc, m.Server})
+			})
 			if err == nil || errors.Is(err, ErrNoTable) || errors.Is(err, ErrNoRegion) {
 				return err
 			}

@@ -135,7 +135,8 @@ func (s *search) skips(cells []hbaserpc.Cell) bool {
 func (ask asker) part(ctx context.Context, table payload.TableName, from []byte, most int) ([]*Region, error) {
 	var regions []*Region
 	var broken error
-	err := hbaseclient.EachRow(ctx, ask.rpc, ask.server, regionsFrom(table, from, most), func(cells []hbaserpc.Cell) bool {
+	scan := regionsFrom(table, from, most)
+	err := hbaseclient.EachRow(ctx, ask.rpc, ask.server, scan, func(cells []hbaserpc.Cell) bool {
 		r, gone, err := parse(cells)
 		switch {
 		case errors.Is(err, errLeftover):

@@ -104,11 +104,13 @@ func (a *acceptor) ticket(request *messages.APReq) (krb5.Key, error) {
 	}
 	switch client := principalOf(in.CName, in.CRealm); {
 	case flag(in.Flags, flags.Invalid) || start.Sub(now) > maxSkew:
-		return krb5.Key{}, refuse("the ticket of %q is not valid before %s: is a clock wrong?", client, start.Format(time.RFC3339))
+		return krb5.Key{}, refuse("the ticket of %q is not valid before %s: is a clock wrong?",
+			client, start.Format(time.RFC3339))
 	case now.Sub(in.EndTime) > maxSkew:
 		return krb5.Key{}, refuse("the ticket of %q expired at %s", client, in.EndTime.Format(time.RFC3339))
 	case len(in.CAddr) > 0:
-		return krb5.Key{}, refuse("the ticket of %q is bound to addresses: ask for one without (noaddresses=true)", client)
+		return krb5.Key{}, refuse(
+			"the ticket of %q is bound to addresses: ask for one without (noaddresses=true)", client)
 	case in.CRealm != a.realm && len(in.Transited.Contents) > 0 && !flag(in.Flags, flags.TransitedPolicyChecked):
 		return krb5.Key{}, refuse("the ticket of %q came through realms that no KDC has checked", client)
 	}

@@ -11,11 +11,11 @@ import (
 type Place struct {
 	locate.Location
 	// Problem is the reason why requests to the region would fail, or empty.
-	Problem string `json:"problem,omitempty" doc:"why requests to the region would be in vain; missing where they would not"`
+	Problem string `json:"problem,omitempty" doc:"why requests to the region would be in vain; missing where they would not"` //nolint:lll // a tag cannot be split
 	// Unanswered describes how calls to the server fail although it is live. It is empty if they do not.
 	Unanswered string `json:"unanswered,omitempty" doc:"how calls to its server fail although that is live"`
 	// Left describes the departure of the server. It is nil if the server is live, or if its departure is not known.
-	Left *Left `json:"left,omitempty" doc:"when and why the region's server left; missing where it lives, or where that is not known"`
+	Left *Left `json:"left,omitempty" doc:"when and why the region's server left; missing where it lives, or where that is not known"` //nolint:lll // a tag cannot be split
 }
 
 // Left describes when and why a server left.

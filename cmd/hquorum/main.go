@@ -14,6 +14,7 @@ import (
 var commit string
 
 func main() {
-	dialer.InstallResolver(func(warning string) { log.Print("hquorum: warning: ", warning) }) // a server redirects this log
+	// A server redirects this log.
+	dialer.InstallResolver(func(warning string) { log.Print("hquorum: warning: ", warning) })
 	os.Exit(cli.Main(commit))
 }

@@ -35,9 +35,9 @@ var (
 		"shim.", "internal/zkserver", "internal/storage/checksum", "internal/storage/journal",
 		"internal/storage/memstore", "internal/storage/notes", "internal/storage/record",
 	}
-	hbase  = group{
-		"hbasemodel", "hbaserpc", "internal/hbase", "internal/hbaseclient", "internal/monitor", "internal/web/dashboard",
-		"lookout", "locate", "catalog", "api.", "api/apitypes", "dashboard", "roster",
+	hbase = group{
+		"hbasemodel", "hbaserpc", "internal/hbase", "internal/hbaseclient", "internal/monitor",
+		"internal/web/dashboard", "lookout", "locate", "catalog", "api.", "api/apitypes", "dashboard", "roster",
 	}
 	public = group{
 		"access", "api", "backend", "catalog", "certs", "dashboard", "election", "hbasemodel", "hbaserpc", "kerberos",
@@ -135,7 +135,8 @@ var rules = append(layerRules(), []rule{{
 func layerRules() (all []rule) {
 	for i := range layers {
 		all = append(all, rule{
-			reason: "a layer imports only lower ones", packages: inInternal(layers[i : i+1]), never: inInternal(layers[:i]),
+			reason:   "a layer imports only lower ones",
+			packages: inInternal(layers[i : i+1]), never: inInternal(layers[:i]),
 		})
 	}
 	return all

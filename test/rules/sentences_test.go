@@ -30,7 +30,8 @@ var readers = map[string]group{
 	"etcd or a library wrote them": {
 		"access/error.go", "internal/cli/apiclient.go", "internal/cli/zk.go",
 		"internal/etcd/embedded/crashes.go", "internal/etcd/embedded/raft.go",
-		"internal/storage/fault/crash.go", "internal/etcd/external/explain.go", "internal/etcd/zaplog", "shim/store/etcd",
+		"internal/storage/fault/crash.go", "internal/etcd/external/explain.go", "internal/etcd/zaplog",
+		"shim/store/etcd",
 		"internal/zkserver/conn/logins.go", "internal/zkserver/conn/refusal.go", "internal/zk/hosts/dial.go",
 	},
 	"they are stored": {

@@ -54,7 +54,8 @@ func Classify(err, unsure error) error {
 	err = fromGRPC(err)
 	if errors.Is(err, rpctypes.ErrAuthFailed) {
 		err = fmt.Errorf("%w; if the password was changed, start again with the new one, "+
-			"or with %s, which is read for every login", err, textfmt.FlagOrField("--etcd-password-file", "PasswordFile"))
+			"or with %s, which is read for every login",
+			err, textfmt.FlagOrField("--etcd-password-file", "PasswordFile"))
 	}
 	for _, r := range refusals {
 		if errors.Is(err, r.etcd) {

@@ -33,13 +33,14 @@ func TestExternalConnectsToAnyWorkingEndpoint(t *testing.T) {
 		b, err := backend.External(t.Context(),
 			backend.ExternalConfig{Endpoints: endpoints, DialTimeout: time.Second, Log: zerolog.Nop()})
 		if err != nil {
-			t.Fatalf("%v: %v", endpoints, err)
+			t.Fatalf("connecting to %v: %v", endpoints, err)
 		}
 		if b.Version != peer.EtcdVersion || b.ClusterID == 0 || !b.ProgressTrusted || b.Embedded {
-			t.Errorf("%v: %+v", endpoints, b)
+			t.Errorf("%v: got %+v; want an external etcd %s with a cluster ID and trusted progress",
+				endpoints, b, peer.EtcdVersion)
 		}
 		if err := put(t.Context(), b, "k", "v"); err != nil {
-			t.Errorf("%v: %v", endpoints, err)
+			t.Errorf("writing through %v: %v", endpoints, err)
 		}
 		if err := b.Close(); err != nil {
 			t.Error(err)
@@ -168,7 +169,7 @@ func TestExternalTLSNeedsTrustOnBothSides(t *testing.T) {
 		}
 		if err == nil {
 			if err := put(t.Context(), b, "k", "v"); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: writing a key: %v", name, err)
 			}
 			b.Close()
 		}
@@ -249,7 +250,8 @@ func TestExternalUnreachableErrorNamesTheCause(t *testing.T) {
 				Password: "x", DialTimeout: 500 * time.Millisecond, Log: zerolog.Nop()})
 			if !errors.Is(err, backend.ErrUnreachable) || !strings.Contains(err.Error(), endpoint) ||
 				!strings.Contains(err.Error(), "--etcd-endpoints") || strings.Contains(err.Error(), "\n") {
-				t.Errorf("%s: %v", reason, err)
+				t.Errorf("%s: got %v; want ErrUnreachable in one line that names %s and --etcd-endpoints",
+					reason, err, endpoint)
 			}
 			if !strings.Contains(err.Error(), reason) {
 				t.Errorf("%v does not say %q", err, reason)

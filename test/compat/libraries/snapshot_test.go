@@ -57,7 +57,8 @@ func TestSnapshotOfZooKeeper(t *testing.T) {
 	var file bytes.Buffer
 	changed := func(p znode.Path) error { return fmt.Errorf("%s has changed; want a quiet tree", p) }
 	anyone := connect(t, from)
-	if _, err := snapshot.SaveZooKeeper(ctx, anyone, &file, snapshot.Options{}, changed); !errors.Is(err, snapshot.ErrHidden) {
+	_, err = snapshot.SaveZooKeeper(ctx, anyone, &file, snapshot.Options{}, changed)
+	if !errors.Is(err, snapshot.ErrHidden) {
 		t.Errorf("a session that may not read all: %v", err)
 	}
 	file.Reset()

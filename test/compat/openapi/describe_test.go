@@ -47,10 +47,10 @@ func loadDocument(t *testing.T, h http.Handler, path string) *openapi3.T {
 	w := apitest.Ask(h, path)
 	doc, err := openapi3.NewLoader().LoadFromData(w.Body.Bytes())
 	if err != nil {
-		t.Fatalf("%s: %v", path, err)
+		t.Fatalf("loading %s: %v", path, err)
 	}
 	if err := doc.Validate(t.Context()); err != nil {
-		t.Fatalf("%s: %v", path, err)
+		t.Fatalf("validating %s: %v", path, err)
 	}
 	return doc
 }
@@ -164,11 +164,11 @@ func checkResponse(t *testing.T, doc *openapi3.T, h http.Handler, path, target s
 	}
 	var value any
 	if err := json.Unmarshal(w.Body.Bytes(), &value); err != nil {
-		t.Errorf("%s: %v", target, err)
+		t.Errorf("%s: the answer is not JSON: %v", target, err)
 		return
 	}
 	if err := media.Schema.Value.VisitJSON(value, openapi3.EnableJSONSchema2020(), openapi3.MultiErrors()); err != nil {
-		t.Errorf("%s: %v", target, err)
+		t.Errorf("%s: the answer does not match its schema: %v", target, err)
 	}
 }
 

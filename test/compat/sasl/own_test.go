@@ -22,7 +22,10 @@ func own(t *testing.T, address string, login func(context.Context, string) (acce
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	_, port, _ := strings.Cut(address, ":")
-	s, err := zkclient.Connect(ctx, zkclient.Options{Servers: []string{"localhost:" + port}, Access: access.Access{SASL: login}, Timeout: 10 * time.Second, CallTimeout: 20 * time.Second})
+	s, err := zkclient.Connect(ctx, zkclient.Options{
+		Servers: []string{"localhost:" + port}, Access: access.Access{SASL: login},
+		Timeout: 10 * time.Second, CallTimeout: 20 * time.Second,
+	})
 	if err != nil {
 		return "", err
 	}

@@ -238,14 +238,17 @@ func (s *scenario) awaitListed(name, leader string, members int) {
 			return fmt.Sprintf("%d programs", len(others.Rows))
 		}
 		o := others.Rows[0]
-		if o.Program != name || !strings.HasPrefix(o.Leader, leader) || (o.Leader == "") != (leader == "") || len(o.Members) != members || o.Problem != "" {
+		if o.Program != name || !strings.HasPrefix(o.Leader, leader) || (o.Leader == "") != (leader == "") ||
+			len(o.Members) != members || o.Problem != "" {
 			return fmt.Sprintf("%+v", o)
 		}
 		var tree api.Tree
 		if err := s.hquorum(&tree, "tree", o.Path, "--depth", "4"); err != nil {
 			return err.Error()
 		}
-		if !slices.ContainsFunc(tree.Rows, func(b api.Branch) bool { return b.Summary != "" && strings.Contains(b.Summary, leader) }) {
+		if !slices.ContainsFunc(tree.Rows, func(b api.Branch) bool {
+			return b.Summary != "" && strings.Contains(b.Summary, leader)
+		}) {
 			return "no znode means that"
 		}
 		return ""

@@ -112,7 +112,9 @@ func TestDaysWithAChangeOfClocks(t *testing.T) {
 		create("/hbase/hbaseid", payload.Encode("master", payload.ClusterID{ID: "days"}), 0),
 		create("/config", []byte("first"), 0))
 	write("23 12:00:00", 3, connect, create("/hbase/rs/worker,16020,1", nil, 3))
-	peer.Need(t, persistence.WriteArchiveSnapshot(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
+	peer.Need(t, persistence.WriteArchiveSnapshot(dir, zxid, func(out io.Writer) (znode.Zxid, error) {
+		return zxid, tree.Write(out)
+	}))
 	write("26 00:20:00", 1, set("summer time"))
 	write("26 01:10:00", 1, set("winter time"), record.Change{Kind: record.ZnodeDeleted, Path: "/hbase/master"})
 	write("26 01:20:00", 2, connect, elect("winter", 2))

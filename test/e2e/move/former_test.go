@@ -22,7 +22,8 @@ func TestRestartedZooKeepersAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	status := func() string {
-		out, err := exec.CommandContext(t.Context(), m.Binary(), "status", "--admin", "http://"+m.AdminAddr()).CombinedOutput()
+		cmd := exec.CommandContext(t.Context(), m.Binary(), "status", "--admin", "http://"+m.AdminAddr())
+		out, err := cmd.CombinedOutput()
 		if len(out) == 0 {
 			t.Fatal(err)
 		}

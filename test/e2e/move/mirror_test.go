@@ -112,7 +112,10 @@ func startEnsembleWith(t *testing.T, o peer.ZooKeeperOptions) *zookeepers {
 	for _, z := range servers {
 		peer.Own(t, z)
 	}
-	voters, err := ensemble.AskVoters(t.Context(), zkclient.Options{Servers: []string{servers[0].Addr(), servers[1].Addr(), servers[2].Addr()}, Timeout: 10 * time.Second, CallTimeout: 10 * time.Second})
+	voters, err := ensemble.AskVoters(t.Context(), zkclient.Options{
+		Servers: []string{servers[0].Addr(), servers[1].Addr(), servers[2].Addr()},
+		Timeout: 10 * time.Second, CallTimeout: 10 * time.Second,
+	})
 	if err != nil || len(voters.Servers) != 3 {
 		t.Fatalf("%+v, %v", voters, err)
 	}
@@ -138,7 +141,9 @@ type mirrored struct {
 
 func follow(t *testing.T, st store.Store, e *zookeepers, turn *mirror.Turn) *mirrored {
 	t.Helper()
-	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.New(zerolog.NewTestWriter(t)), SuperDigest: former.SuperDigest}, st)
+	server, err := zkserver.New(t.Context(), zkserver.Config{
+		Log: zerolog.New(zerolog.NewTestWriter(t)), SuperDigest: former.SuperDigest,
+	}, st)
 	if err != nil {
 		t.Fatal(err)
 	}

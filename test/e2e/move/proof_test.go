@@ -73,10 +73,12 @@ func TestPausedLeaderLosesNoWrite(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "name the data directories of more servers") {
 		t.Errorf("with the logs of one server: %v", err)
 	}
-	if err := m.Command(t.Context(), "move", "--data-dir", m.DataDir(), "--logs", logs(leader), "--logs", logs(others[0])); err != nil {
+	if err := m.Command(t.Context(), "move", "--data-dir", m.DataDir(),
+		"--logs", logs(leader), "--logs", logs(others[0])); err != nil {
 		t.Fatal(err)
 	}
-	if there, _, err := peer.Client(t, m.Addr(), timeout*time.Millisecond).Exists("/acknowledged"); err != nil || !there {
+	moved := peer.Client(t, m.Addr(), timeout*time.Millisecond)
+	if there, _, err := moved.Exists("/acknowledged"); err != nil || !there {
 		t.Errorf("what the others have acknowledged is there: %v, %v", there, err)
 	}
 }

@@ -92,7 +92,7 @@ func moveAfterRecopy(t *testing.T, z *zookeepers, all []*peer.Hquorum) {
 			t.Errorf("%s has ended", m.Addr())
 		}
 		if err := checkServes(m.Addr()); err != nil {
-			t.Errorf("%s: %v", m.Addr(), err)
+			t.Errorf("%s does not serve: %v", m.Addr(), err)
 		}
 	}
 }

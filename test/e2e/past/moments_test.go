@@ -36,7 +36,9 @@ func TestMomentsMatchZooKeepersTree(t *testing.T) {
 	suite.In(t, suite.Views)
 	for _, version := range []string{"", peer.OldZooKeeper} {
 		t.Run("ZooKeeper "+cmp.Or(version, peer.ZooKeeperVersion), func(t *testing.T) {
-			zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{Version: version, Properties: map[string]string{"zookeeper.snapCount": "200"}})
+			zookeeper, err := peer.StartZooKeeper(t.Context(), peer.ZooKeeperOptions{
+				Version: version, Properties: map[string]string{"zookeeper.snapCount": "200"},
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -95,16 +97,17 @@ func expectReplayMatches(t *testing.T, data string, m moment) {
 	ctx, end := context.WithCancel(t.Context())
 	sink := &stoppingSink{Mirror: &sourcetest.Mirror{}, reached: quorum.ReachedPoint, end: end}
 	if err := quorum.Follow(ctx, sink); t.Context().Err() != nil || !quorum.ReachedPoint() {
-		t.Fatalf("%+v: %v", m.at, err)
+		t.Fatalf("following did not reach %+v: %v", m.at, err)
 	}
 	got, _ := sink.Tree()
 	if diff := sourcetest.Differences(got, m.tree); diff != "" {
-		t.Errorf("%+v: %s", m.at, diff)
+		t.Errorf("the tree at %+v differs: %s", m.at, diff)
 	}
 	sourcetest.Faultless(t, sink.Mirror)
 	for _, path := range []string{root, root + "/rs"} {
 		z, names, err := quorum.Read(t.Context(), path)
-		if want := m.tree[path]; err != nil || len(names) != int(want.Stat.NumChildren) || fmt.Sprint(z.Stat) != fmt.Sprint(want.Stat) {
+		if want := m.tree[path]; err != nil || len(names) != int(want.Stat.NumChildren) ||
+			fmt.Sprint(z.Stat) != fmt.Sprint(want.Stat) {
 			t.Errorf("%+v: %s is %+v with %v, %v, want %+v", m.at, path, z, names, err, want)
 		}
 	}
@@ -132,7 +135,9 @@ func TestOwnMomentsSurviveRestarts(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var moments []moment
 	for life := range 3 {
-		server, err := zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir, Size: 400_000}}, store)
+		server, err := zkserver.New(t.Context(), zkserver.Config{
+			History: zkserver.History{Dir: dir, Size: 400_000},
+		}, store)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -190,7 +190,9 @@ func (d *day) run(args ...string) (string, error) {
 // client would miss short-lived values.
 func (d *day) expectAllDecodes() {
 	d.flushHistory()
-	history, err := replay.New(replay.Options{Dir: filepath.Join(d.member.DataDir(), "history"), Roots: []string{parent}})
+	history, err := replay.New(replay.Options{
+		Dir: filepath.Join(d.member.DataDir(), "history"), Roots: []string{parent},
+	})
 	d.must(err)
 	sink := &decoder{Sink: hbasemodel.New(hbasemodel.Options{}), t: d.t, empty: map[string]bool{}}
 	ctx, cancel := context.WithCancel(d.t.Context())

@@ -13,7 +13,8 @@ import (
 // jumpClock makes a process's wall clock jump forward and back by minutes. At the end the clock is
 // either corrected or stays wrong for the rest of the round. addr is where the process reports its time.
 func (s *injection) jumpClock(ctx context.Context, p *peer.Process, addr string) error {
-	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
+	began := time.Now()
+	for ; time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
 		by := time.Duration(1+s.rng.IntN(10)) * time.Minute
 		if s.rng.IntN(2) == 0 {
 			by = -by

@@ -42,7 +42,8 @@ func (s *injection) sides(r link.Rule) (bites int64) {
 // resetSide breaks the connections between servers again and again, after it has kept answers back.
 func (s *injection) resetSide(ctx context.Context) error {
 	before := s.sides(link.Rule{})
-	for began := time.Now(); time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
+	began := time.Now()
+	for ; time.Since(began) < s.hold && ctx.Err() == nil; _ = timeouts.Sleep(ctx, 300*time.Millisecond) {
 		s.sides(link.Rule{Down: link.Way{Cut: true}})
 		_ = timeouts.Sleep(ctx, time.Duration(20+s.rng.IntN(100))*time.Millisecond)
 		s.sides(link.Rule{Reset: true})

@@ -26,16 +26,21 @@ type mutant struct {
 }
 
 var planted = []mutant{
-	{name: "a write is answered before it is committed", faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
-		"internal/zkserver/commit/pipeline.go", "return c.o.Store.Commit(ctx, txn)\n",
-		"rev, err := c.o.Store.Commit(ctx, txn)\n" +
-			"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
-			"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
-	}}},
-	{name: "a session is resumed without regard to what its client has seen", faults: []string{"shim-late"}, edits: []edit{
-		{"internal/zkserver/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
-		{"internal/zkserver/session/open.go", "return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil"},
-	}},
+	{name: "a write is answered before it is committed",
+		faults: []string{"etcd-no-space", "etcd-kill-leader", "etcd-stop-leader"}, edits: []edit{{
+			"internal/zkserver/commit/pipeline.go", "return c.o.Store.Commit(ctx, txn)\n",
+			"rev, err := c.o.Store.Commit(ctx, txn)\n" +
+				"if err != nil && !errors.Is(err, store.ErrConflict) && len(txn.Ops) > 0 {\n" +
+				"rev, err = c.o.Replica.Revision()+1, nil\n}\nreturn rev, err\n",
+		}}},
+	{name: "a session is resumed without regard to what its client has seen",
+		faults: []string{"shim-late"}, edits: []edit{
+			{"internal/zkserver/conn/handshake.go", "if seen <= shown.Zxid() {", "if seen <= shown.Zxid() || true {"},
+			{
+				"internal/zkserver/session/open.go",
+				"return m.move(ctx, s, from)", "m.add(s, m.Registration())\nreturn s, nil",
+			},
+		}},
 	{name: "the store's watch is opened without a revision", faults: []string{"shim-kill"}, edits: []edit{{
 		// The first start is spared: servers that miss each other's registration fail before the round begins.
 		// Later, a delay makes sure that there are changes to miss.
@@ -44,7 +49,10 @@ var planted = []mutant{
 			"s.delivered.Store(int64(from) - 1)",
 	}}},
 	{name: "watches do not fire for what was compacted away", faults: []string{"compaction"}, edits: []edit{
-		{"internal/zkserver/replica/load.go", "missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false"},
+		{
+			"internal/zkserver/replica/load.go",
+			"missed, ok := l.recordsAfter(old.head)", "missed, ok := l.recordsAfter(old.head)\nok = false",
+		},
 		{"internal/zkserver/replica/load.go", "d.fire(r.hooks.Event)", "_ = d"},
 	}},
 	{name: "a server writes behind a record that it does not know", faults: []string{"writer-stop"}, edits: []edit{{
@@ -60,21 +68,27 @@ var planted = []mutant{
 		{"internal/zkserver/replica/metadata.go", "return r.recentHeads[i] == h, true", "return false, true"},
 	}},
 	{name: "the silence of clients is measured by the wall clock", faults: []string{"shim-clock"}, edits: []edit{{
-		"internal/zkserver/session/manager.go", "return time.Since(m.start)", "return time.Duration(time.Now().UnixNano() - m.start.UnixNano())",
+		"internal/zkserver/session/manager.go", "return time.Since(m.start)",
+		"return time.Duration(time.Now().UnixNano() - m.start.UnixNano())",
 	}}},
-	{name: "a reconnected client is not told of a deleted znode", faults: []string{"client-reset", "shim-kill"}, edits: []edit{{
-		"internal/zkserver/conn/watches.go",
-		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.sendMissed(nil, znode.EventDeleted, p)",
-		"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n			c.o.Watches.AddData(p, c)",
-	}}},
-	{name: "a region server is taken for dead when it loses its connection", faults: []string{"client-reset"}, edits: []edit{{
-		"internal/zkserver/crash/verdict.go", "return !accepts && unprompted && !p.portShared && p.direct(),",
-		"return true || unprompted,",
-	}, {
-		"internal/zkserver/crash/verdict.go", "if t.Alive || s.vanished && t.IdleConnOpen {", "if t.Alive && false {",
-	}, { // this wait outlasts the absences of the test's region servers
-		"internal/zkserver/crash/verdict.go", "time.Since(s.since) < s.report.nextDueWithin():", "false:",
-	}}},
+	{name: "a reconnected client is not told of a deleted znode",
+		faults: []string{"client-reset", "shim-kill"}, edits: []edit{{
+			"internal/zkserver/conn/watches.go",
+			"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n" +
+				"			c.sendMissed(nil, znode.EventDeleted, p)",
+			"	for _, p := range r.Data {\n		switch n := lookup(v, p); {\n		case n == nil:\n" +
+				"			c.o.Watches.AddData(p, c)",
+		}}},
+	{name: "a region server is taken for dead when it loses its connection",
+		faults: []string{"client-reset"}, edits: []edit{{
+			"internal/zkserver/crash/verdict.go", "return !accepts && unprompted && !p.portShared && p.direct(),",
+			"return true || unprompted,",
+		}, {
+			"internal/zkserver/crash/verdict.go",
+			"if t.Alive || s.vanished && t.IdleConnOpen {", "if t.Alive && false {",
+		}, { // this wait outlasts the absences of the test's region servers
+			"internal/zkserver/crash/verdict.go", "time.Since(s.since) < s.report.nextDueWithin():", "false:",
+		}}},
 	{name: "a tree is loaded without its checksum", faults: []string{"flipped-bits"}, edits: []edit{
 		{"internal/storage/checksum/seal.go", "s.sealed && s.total != s.seal.total", "false"},
 		{"internal/zkserver/check.go", "known && theirs.Zxid != 0", "known && false"},

@@ -83,7 +83,8 @@ func (c *client) register(ctx context.Context, p *process) bool {
 			continue
 		}
 		a, ok := c.CallAs(ctx, p.session,
-			wire.Op{Code: wire.Create, Path: "/hbase", ACL: openACL}, wire.Op{Code: wire.Create, Path: rsPath, ACL: openACL},
+			wire.Op{Code: wire.Create, Path: "/hbase", ACL: openACL},
+			wire.Op{Code: wire.Create, Path: rsPath, ACL: openACL},
 			wire.Op{Code: wire.Create, Path: p.path, ACL: openACL, Flags: 1})
 		if ok && !a[2].Lost && (a[2].Err == wire.OK || a[2].Err == wire.NodeExists) {
 			p.connectedAt = c.w.rec.Now()
@@ -100,10 +101,13 @@ func (c *client) runProcess(ctx context.Context, p *process) {
 	c.w.processes = append(c.w.processes, p)
 	c.w.mu.Unlock()
 	for ; ; _ = timeouts.Sleep(ctx, 100*time.Millisecond) {
-		a, ok := c.CallAs(ctx, p.session, wire.Op{Code: wire.Exists, Path: p.path, Watch: true}, wire.Op{Code: wire.GetChildren2, Path: rsPath, Watch: true})
+		a, ok := c.CallAs(ctx, p.session,
+			wire.Op{Code: wire.Exists, Path: p.path, Watch: true},
+			wire.Op{Code: wire.GetChildren2, Path: rsPath, Watch: true})
 		what, rest, ended := 0, time.Duration(0), false
 		c.Set(func() {
-			what, rest, ended = c.Rand.IntN(200), time.Duration(c.Rand.Int64N(int64(3*time.Second))), c.Session != p.session
+			what, rest = c.Rand.IntN(200), time.Duration(c.Rand.Int64N(int64(3*time.Second)))
+			ended = c.Session != p.session
 		})
 		answered := ok && !a[0].Lost
 		if answered && p.connectedAt == 0 {

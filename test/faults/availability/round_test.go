@@ -280,7 +280,9 @@ func (w *world) farewell() {
 			c.Ask(wire.Op{Code: wire.CloseSession})
 		}
 	}
-	w.await(5*time.Second, func() bool { return !slices.ContainsFunc(w.clients, (*client).Connected) && w.rec.HeldCount() == 0 })
+	w.await(5*time.Second, func() bool {
+		return !slices.ContainsFunc(w.clients, (*client).Connected) && w.rec.HeldCount() == 0
+	})
 }
 
 // verdict judges what was recorded.

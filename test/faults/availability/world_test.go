@@ -141,7 +141,9 @@ func (w *world) tryWrongPasswords(ctx context.Context) {
 		if err != nil {
 			continue
 		}
-		r, err := conn.Handshake(wire.ConnectRequest{Timeout: 4000, SessionID: id, Password: []byte("0123456789abcdef"), HasReadOnly: true}.Frame(), 2*time.Second)
+		r, err := conn.Handshake(wire.ConnectRequest{
+			Timeout: 4000, SessionID: id, Password: []byte("0123456789abcdef"), HasReadOnly: true,
+		}.Frame(), 2*time.Second)
 		_ = conn.Close()
 		if err == nil && r.SessionID != 0 {
 			w.mu.Lock()

@@ -69,7 +69,8 @@ func TestReloadTakesOnlyAValidCertificate(t *testing.T) {
 		m.run("install --owner=hquorum --mode=400 /shared/server.pem /etc/hquorum/server.pem")
 	}
 	shown := func() string {
-		conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 10 * time.Second}, "tcp", address, &tls.Config{RootCAs: ca.Pool()})
+		conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 10 * time.Second}, "tcp", address,
+			&tls.Config{RootCAs: ca.Pool()})
 		if err != nil {
 			return err.Error()
 		}
@@ -152,7 +153,8 @@ func TestFullDiskLosesNoAcknowledgedWrite(t *testing.T) {
 	m.run("! dd if=/dev/zero of=/var/lib/hquorum/filler bs=1M")
 	confirmed := 0
 	for ; confirmed < 10_000; confirmed++ {
-		if _, err := client.Create(fmt.Sprintf("/n%d", confirmed), make([]byte, 100_000), 0, zk.WorldACL(zk.PermAll)); err != nil {
+		path := fmt.Sprintf("/n%d", confirmed)
+		if _, err := client.Create(path, make([]byte, 100_000), 0, zk.WorldACL(zk.PermAll)); err != nil {
 			t.Logf("after %d znodes: %v", confirmed, err)
 			break
 		}

@@ -105,7 +105,8 @@ func removeTree(client *zk.Conn, path string) error {
 // startZooKeeper starts the ZooKeeper from which HBase will be moved: an ensemble of one.
 func (d *demo) startZooKeeper(ctx context.Context) (err error) {
 	d.zookeepers, err = peer.StartZooKeeperEnsemble(ctx, 1, peer.ZooKeeperOptions{
-		Dir: filepath.Join(d.dir, "zookeeper"), Config: map[string]string{"standaloneEnabled": "false"}, Progress: d.progress,
+		Dir: filepath.Join(d.dir, "zookeeper"), Config: map[string]string{"standaloneEnabled": "false"},
+		Progress: d.progress,
 	})
 	if err != nil {
 		return err

@@ -60,7 +60,10 @@ func (m *Memory) hook(rough bool) memstore.Hook {
 		case c.Method == memstore.Emit:
 			f.Outcome = memstore.Unavailable
 		default:
-			f.Outcome = []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late}[m.rng.IntN(4)]
+			outcomes := []memstore.Outcome{
+				memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late,
+			}
+			f.Outcome = outcomes[m.rng.IntN(4)]
 			f.Delay = time.Duration(m.rng.Int64N(int64(time.Second)))
 		}
 		return f

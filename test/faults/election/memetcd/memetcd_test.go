@@ -16,7 +16,9 @@ import (
 )
 
 // bubble gives test an Etcd with two leases, and a client.
-func bubble(t *testing.T, test func(ctx context.Context, server *memstore.Server, e *memetcd.Etcd, c *clientv3.Client)) {
+func bubble(
+	t *testing.T, test func(ctx context.Context, server *memstore.Server, e *memetcd.Etcd, c *clientv3.Client),
+) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer(memstore.Options{})
 		e := memetcd.New(server)

@@ -36,8 +36,9 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOpti
 func (w *watcher) run(ctx context.Context, op clientv3.Op, next int64, out chan<- clientv3.WatchResponse) {
 	send := func(r clientv3.WatchResponse) bool {
 		if w.hook != nil {
+			call := memstore.Call{Method: memstore.Emit, Rev: store.Revision(r.Header.GetRevision())}
 			select {
-			case <-time.After(w.hook(memstore.Call{Method: memstore.Emit, Rev: store.Revision(r.Header.GetRevision())}).Before):
+			case <-time.After(w.hook(call).Before):
 			case <-ctx.Done():
 				return false
 			}
