@@ -9,9 +9,11 @@ import (
 	"github.com/hquorum/hquorum/hbaserpc"
 )
 
-// CallUnlessSilent runs f, which calls a server, and records in silence whether the server answered. If the server failed to answer
-// a moment ago, CallUnlessSilent returns that earlier error without running f.
-func CallUnlessSilent(silence *hbaserpc.Silence, server payload.ServerName, now func() time.Time, f func() error) error {
+// CallUnlessSilent runs f, which calls a server, and records in silence whether the server answered. If the server
+// failed to answer a moment ago, CallUnlessSilent returns that earlier error without running f.
+func CallUnlessSilent(
+	silence *hbaserpc.Silence, server payload.ServerName, now func() time.Time, f func() error,
+) error {
 	begun := now()
 	if err := silence.Before(server, begun); err != nil {
 		return err

@@ -57,8 +57,8 @@ func (q *Quorum) ErrIfNotLoaded() error {
 	return fmt.Errorf("%w: %w", ErrQuorum, cmp.Or(q.Away(), errNotLoaded))
 }
 
-// AwaitFirstAttempt waits until the first attempt to load the tree has succeeded or failed. If ctx ends first, the error matches
-// both ErrQuorum and ctx's error.
+// AwaitFirstAttempt waits until the first attempt to load the tree has succeeded or failed. If ctx ends first, the
+// error matches both ErrQuorum and ctx's error.
 func (q *Quorum) AwaitFirstAttempt(ctx context.Context) error {
 	if q.firstAttemptDone == nil {
 		return nil

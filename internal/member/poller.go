@@ -100,8 +100,8 @@ type Poller struct {
 	flush atomic.Pointer[flushSample]
 
 	mu sync.Mutex // guards the fields below, and is never held during a probe or while logging
-	// states has the last known state of each address. Only Problem, Since and Handshake are set, and Handshake is nil if
-	// there is a Problem. Since never moves back, and stays the same from one Problem to the next.
+	// states has the last known state of each address. Only Problem, Since and Handshake are set, and Handshake is nil
+	// if there is a Problem. Since never moves back, and stays the same from one Problem to the next.
 	states map[string]PeerState
 	// lastReplies has the replies of the round that finished last.
 	lastReplies []bootstrap.Reply

@@ -38,8 +38,8 @@ var asideReasons = [...]error{
 // SaysAside reports whether a text includes ErrAside. It is for stored events, which have only the text.
 func SaysAside(text string) bool { return strings.Contains(text, ErrAside.Error()) }
 
-// AsideTracker makes a server step aside while it is clearly slower than a majority that serves. The zero value has not stepped
-// aside. It is not safe for concurrent use.
+// AsideTracker makes a server step aside while it is clearly slower than a majority that serves. The zero value has not
+// stepped aside. It is not safe for concurrent use.
 type AsideTracker struct {
 	// verdict is nil while the server serves normally, and otherwise one of asideReasons.
 	verdict error

@@ -97,7 +97,7 @@ func TestMoveFailsWhileTheCopyIsReplaced(t *testing.T) {
 		f.Stage = func(context.Context) Stage { return StageOf(StageFacts{Loaded: true, Copy: true}) }
 		if err := f.move(t.Context(), CutoverOptions{}, nil); err == nil ||
 			!strings.Contains(err.Error(), "copied again") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v; want an error that says \"copied again\"", err)
 		}
 	})
 }

@@ -99,7 +99,9 @@ func (l *Monitor) About(ctx context.Context) (hbasemodel.About, error) {
 }
 
 // ask asks the quorum, unless it is away.
-func ask[A any](ctx context.Context, l *Monitor, question func(context.Context) (A, error)) (answer A, told apitypes.Completeness, err error) {
+func ask[A any](
+	ctx context.Context, l *Monitor, question func(context.Context) (A, error),
+) (answer A, told apitypes.Completeness, err error) {
 	if err := l.away(); err != nil {
 		return answer, told, err
 	}

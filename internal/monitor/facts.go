@@ -146,5 +146,7 @@ func (f *facts) addTo(c *doctor.Input) {
 	c.About = f.about.value
 	c.Sessions, c.Watches, c.Traffic = f.sessions.value, f.watches.value, f.traffic.value
 	c.PolledAt = f.sessions.at
-	c.MissingReasons = doctor.MissingReasons{Sessions: f.sessions.reason(), Watches: f.watches.reason(), Traffic: f.traffic.reason()}
+	c.MissingReasons = doctor.MissingReasons{
+		Sessions: f.sessions.reason(), Watches: f.watches.reason(), Traffic: f.traffic.reason(),
+	}
 }

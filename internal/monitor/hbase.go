@@ -37,8 +37,8 @@ type ProbingMember struct {
 	Origins func() map[hbasemodel.SessionID]string
 }
 
-// AttachLocators creates a locator pool for l, and returns it. Call it before Check, and before l is served. The caller closes
-// the pool.
+// AttachLocators creates a locator pool for l, and returns it. Call it before Check, and before l is served. The caller
+// closes the pool.
 func (o HBaseOptions) AttachLocators(l *Monitor) *regions.Pool {
 	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
 		l.Model().NoteLogin("")

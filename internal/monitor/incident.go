@@ -98,7 +98,8 @@ const probeOnlyOutages = "Outages that only calls to HBase show, such as offline
 func (l *Monitor) collectRecorded(f *incident.Facts, found *assessment) (lacks []string) {
 	records := l.records(f.From)
 	r, own := records[found.Cluster], records[""]
-	f.Problems, f.MemberProblems, f.EndedMemberProblems = append(f.Problems, found.endedFindings(r)...), own.Found, own.Ended
+	f.Problems = append(f.Problems, found.endedFindings(r)...)
+	f.MemberProblems, f.EndedMemberProblems = own.Found, own.Ended
 	f.Verdicts, f.Readiness = r.Verdicts, r.Masters
 	switch {
 	case r.Watched(f.From, f.To):

@@ -13,8 +13,8 @@ type Sample struct {
 	Count int
 }
 
-// LiveServerCounts returns the number of live region servers over time, beginning at from. It derives them from the live servers
-// and the departures.
+// LiveServerCounts returns the number of live region servers over time, beginning at from. It derives them from the
+// live servers and the departures.
 func LiveServerCounts(s *hbasemodel.Snapshot, from time.Time) []Sample {
 	var changes []Sample
 	add := func(since, left time.Time) {

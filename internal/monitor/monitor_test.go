@@ -20,7 +20,9 @@ import (
 )
 
 // watched runs a lookout over a quorum, in a bubble where time is free.
-func watched(t *testing.T, prepare func(f *sourcetest.Quorum), test func(t *testing.T, l *Monitor, f *sourcetest.Quorum)) {
+func watched(
+	t *testing.T, prepare func(f *sourcetest.Quorum), test func(t *testing.T, l *Monitor, f *sourcetest.Quorum),
+) {
 	synctest.Test(t, func(t *testing.T) {
 		f := quiet()
 		prepare(f)

@@ -20,7 +20,9 @@ func TestHealthReportsAStorageProblem(t *testing.T) {
 	store := memstore.New()
 	defer store.Close()
 	var trouble error
-	server, err := zkserver.New(t.Context(), zkserver.Config{Log: zerolog.Nop(), StorageProblem: func() error { return trouble }}, store)
+	server, err := zkserver.New(t.Context(), zkserver.Config{
+		Log: zerolog.Nop(), StorageProblem: func() error { return trouble },
+	}, store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -213,7 +213,8 @@ func TestRestoreFills(t *testing.T) {
 		fill(t, c)
 		c.Close()
 		defer a.close(t)
-		target := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 4096}})
+		limits := store.Limits{Ops: 8, Compares: 8, Bytes: 4096}
+		target := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: limits})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := snapshot.Restore(ctx, target.Open("/other/", nil), bytes.NewReader(save(t, a.store)), snapshot.RestoreOptions{
@@ -256,7 +257,8 @@ func TestInterrupted(t *testing.T) {
 		defer c.Close()
 		steps := 0
 		for last := 0; ; last++ {
-			server := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: store.Limits{Ops: 8, Compares: 8, Bytes: 100 << 10}})
+			limits := store.Limits{Ops: 8, Compares: 8, Bytes: 100 << 10}
+			server := memstore.NewServer(memstore.Options{ClusterID: 2, Limits: limits})
 			step := 0
 			dying := server.Open("/x/", func(call memstore.Call) memstore.Fault {
 				if call.Method != memstore.Commit {

@@ -118,7 +118,7 @@ func TestSessionsHaveForeignPasswordsWithoutARollback(t *testing.T) {
 		defer c.Close()
 		tree, err := snapshot.LoadTree(bytes.NewReader(save(t, q.store)))
 		if err != nil || len(tree.Sessions) != 1 || tree.ForeignPasswords != 1 {
-			t.Errorf("%+v, %v", tree, err)
+			t.Errorf("got %+v, %v; want one session and one foreign password", tree, err)
 		}
 	})
 }

@@ -201,7 +201,9 @@ func TestIncidentHasTheDeparturesOfARestore(t *testing.T) {
 
 // writeWeek writes the history of a week in which each minute has a change of a znode, and an outage.
 func writeWeek(b *testing.B, dir string, began time.Time) {
-	noError(b, persistence.WriteArchiveSnapshot(dir, 0, func(out io.Writer) (znode.Zxid, error) { return 0, datatree.New().Write(out) }))
+	noError(b, persistence.WriteArchiveSnapshot(dir, 0, func(out io.Writer) (znode.Zxid, error) {
+		return 0, datatree.New().Write(out)
+	}))
 	log, err := persistence.NewLog(dir, 0, 1)
 	noError(b, err)
 	paths := []znode.Path{"/hbase", "/hbase/hbaseid", "/hbase/rs", "/hbase/busy"}
@@ -215,7 +217,8 @@ func writeWeek(b *testing.B, dir string, began time.Time) {
 		noError(b, log.Write(txn.Append(nil)))
 	}
 	noError(b, log.Close())
-	book, words := incident.NewFindingLog(incident.LogOptions{Dir: dir, Age: week, Size: history.FindingsSize(1e9)}), "some words "
+	book := incident.NewFindingLog(incident.LogOptions{Dir: dir, Age: week, Size: history.FindingsSize(1e9)})
+	words := "some words "
 	for n := range 10_000 {
 		x := incident.Evaluation{Cluster: "/hbase", At: began.Add(time.Duration(n+1) * time.Minute)}
 		x.State, x.Expires = "critical", x.At.Add(time.Minute)

@@ -90,7 +90,9 @@ func (h *randomHistory) start() visitor {
 	t, dir := h.t, h.t.TempDir()
 	noted := func(p znode.Path) bool { return znodepaths.IsServerZnode(string(p), nil) }
 	var err error
-	h.server, err = zkserver.New(t.Context(), zkserver.Config{History: zkserver.History{Dir: dir}, Noted: noted}, memstore.New())
+	h.server, err = zkserver.New(t.Context(), zkserver.Config{
+		History: zkserver.History{Dir: dir}, Noted: noted,
+	}, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -138,7 +138,8 @@ func (s *Session) Set(ctx context.Context, p znode.Path, data []byte, version in
 func (s *Session) ACL(ctx context.Context, p znode.Path) ([]znode.ACL, znode.Stat, error) {
 	var r proto.GetACLResponse
 	if !s.Zetcd() {
-		if err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r); !s.detectZetcd(err, proto.APIError) {
+		err := s.call(ctx, proto.OpGetACL, p, proto.GetACLRequest{Path: p}, &r)
+		if !s.detectZetcd(err, proto.APIError) {
 			return r.ACL, r.Stat, err
 		}
 	}

@@ -27,8 +27,8 @@ func (s *Session) Word(ctx context.Context, word string) (string, error) {
 // maxAnswerBytes limits the answer to a four-letter word. The watches of a large quorum take several megabytes.
 const maxAnswerBytes = 64 << 20
 
-// SendFourLetterWord sends a four-letter word over socket, reads the whole answer, and closes socket. It ignores an error that
-// follows an answer, because a server may reset the connection instead of closing it.
+// SendFourLetterWord sends a four-letter word over socket, reads the whole answer, and closes socket. It ignores an
+// error that follows an answer, because a server may reset the connection instead of closing it.
 func SendFourLetterWord(ctx context.Context, socket net.Conn, word string) (string, error) {
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { socket.Close() })()

@@ -74,8 +74,8 @@ type Watcher interface {
 	Watch(ctx context.Context, path string) (data []byte, stat *zk.Stat, changed <-chan struct{}, err error)
 }
 
-// SyncAndWatch reads and watches a znode as the quorum's leader has it. It syncs first, because the session's server may have
-// lost contact with the others.
+// SyncAndWatch reads and watches a znode as the quorum's leader has it. It syncs first, because the session's server
+// may have lost contact with the others.
 func SyncAndWatch(ctx context.Context, w Watcher, path string) (Observation, error) {
 	s := Observation{Asked: time.Now()}
 	err := w.Sync(ctx, path)
@@ -97,8 +97,8 @@ type ZnodeHolder interface {
 	Timeout() time.Duration
 }
 
-// WatchWhileHeld reads a znode repeatedly: at once, whenever it changes, whenever again receives a value, and at regular
-// intervals. It yields the result or the error of each read, until ctx ends or the znode that the transaction
+// WatchWhileHeld reads a znode repeatedly: at once, whenever it changes, whenever again receives a value, and at
+// regular intervals. It yields the result or the error of each read, until ctx ends or the znode that the transaction
 // czxid created is gone.
 func WatchWhileHeld(
 	ctx context.Context, k ZnodeHolder, path string, czxid int64, again <-chan struct{},

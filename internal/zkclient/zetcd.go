@@ -22,8 +22,8 @@ var errNoFourLetterWords = errors.New("zetcd answers no four-letter words")
 // Zetcd reports whether a reply has shown that the quorum is zetcd. The result is reliable after a Sync of the root.
 func (s *Session) Zetcd() bool { return s.zetcd.Load() }
 
-// AvoidsFourLetterWords reports whether four-letter words should be avoided, because the quorum is zetcd or its ConnectResponse looks
-// like zetcd's.
+// AvoidsFourLetterWords reports whether four-letter words should be avoided, because the quorum is zetcd or its
+// ConnectResponse looks like zetcd's.
 func (s *Session) AvoidsFourLetterWords() bool { return s.Zetcd() || s.oldHandshake.Load() }
 
 // detectZetcd reports whether err is the code that only zetcd returns for a request. If so, it records that the quorum

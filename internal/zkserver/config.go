@@ -118,8 +118,8 @@ type Config struct {
 	// Server. It protects against mistakes, but not against malice, because it does not see the concurrent writes of
 	// other clients. If it panics, the write is allowed.
 	Guard func(conn.Guarded) error
-	// CountsAsMissing, if set, selects the paths that Traffic.Misses lists when a client reads them and they do not exist. It is
-	// called for every such read, so it must return quickly. It must not keep the path.
+	// CountsAsMissing, if set, selects the paths that Traffic.Misses lists when a client reads them and they do not
+	// exist. It is called for every such read, so it must return quickly. It must not keep the path.
 	CountsAsMissing func(znode.Path) bool
 
 	// Noted, if set, selects ephemeral znodes. When one of them is deleted, the server records why, and reports that as
@@ -161,8 +161,8 @@ type Config struct {
 	// that are deleted with the sessions that it owns. The caller opens and closes it.
 	Audit *audit.Log
 
-	// StorageProblem, if set, returns what is wrong with the store, for example that it refuses writes, or nil. Readiness and
-	// metrics report it (Server.Admin).
+	// StorageProblem, if set, returns what is wrong with the store, for example that it refuses writes, or nil.
+	// Readiness and metrics report it (Server.Admin).
 	StorageProblem func() error
 	// Warnings, if set, returns what an operator should know about a store that still works, such as a slow disk.
 	// Readiness shows them, but does not fail.

@@ -48,9 +48,12 @@ func firstRelease(t *testing.T) *legacy {
 	defer s.Close()
 	c := dial(t, s)
 	c.Open(90 * time.Second)
-	l := &legacy{Server: memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 40, Compares: 40, Bytes: 300_000}}), session: c.Session}
+	limits := store.Limits{Ops: 40, Compares: 40, Bytes: 300_000}
+	l := &legacy{Server: memstore.NewServer(memstore.Options{Limits: limits}), session: c.Session}
 	for i := range 12 {
-		large := proto.CreateRequest{Path: znode.Path(fmt.Sprintf("/n%d", i)), Data: make([]byte, 90_000), ACL: znode.OpenACL}
+		large := proto.CreateRequest{
+			Path: znode.Path(fmt.Sprintf("/n%d", i)), Data: make([]byte, 90_000), ACL: znode.OpenACL,
+		}
 		c.Must(proto.OpCreate2, large.Append, &proto.Create2Response{})
 	}
 	mustCreate(c, "/n1/rs", 0)
@@ -100,7 +103,9 @@ func (l *legacy) check(t *testing.T, s *Server) {
 	}
 	c := dial(t, s)
 	defer c.Close()
-	request := proto.ConnectRequest{Timeout: l.session.Timeout, SessionID: l.session.SessionID, Password: l.session.Password}
+	request := proto.ConnectRequest{
+		Timeout: l.session.Timeout, SessionID: l.session.SessionID, Password: l.session.Password,
+	}
 	if _, ok := c.Handshake(request); !ok {
 		t.Error("the session has ended")
 	}
@@ -175,7 +180,10 @@ func TestConvertTogether(t *testing.T) {
 			slow := func(memstore.Call) memstore.Fault {
 				mu.Lock()
 				defer mu.Unlock()
-				return memstore.Fault{Before: time.Duration(random.IntN(1000)) * time.Millisecond, After: time.Duration(random.IntN(300)) * time.Millisecond}
+				return memstore.Fault{
+					Before: time.Duration(random.IntN(1000)) * time.Millisecond,
+					After:  time.Duration(random.IntN(300)) * time.Millisecond,
+				}
 			}
 			servers, starting := make([]*Server, 3), sync.WaitGroup{}
 			for i := range servers {
@@ -199,7 +207,10 @@ func TestConvertUnderAWriter(t *testing.T) {
 		l := firstRelease(t)
 		write := func(p znode.Path) {
 			l.put(t, store.Op{Key: record.WriterKey, Value: record.Writer{ID: "old", Address: "old:1"}.Append(nil)},
-				store.Op{Key: store.Key(record.NodeKey(p)), Value: record.AppendNode(nil, record.Node{ACL: znode.OpenACL})})
+				store.Op{
+					Key:   store.Key(record.NodeKey(p)),
+					Value: record.AppendNode(nil, record.Node{ACL: znode.OpenACL}),
+				})
 		}
 		var steps atomic.Int64
 		s := open(t, Config{}, l.Open("/x/", func(c memstore.Call) memstore.Fault {
@@ -237,7 +248,8 @@ func TestConvertTakenOver(t *testing.T) {
 		}
 		var heldUp atomic.Bool
 		s := open(t, Config{}, l.Open("/x/", func(c memstore.Call) memstore.Fault {
-			if c.Method == memstore.Commit && len(c.Txn.Ops) > 0 && c.Txn.Ops[0].Delete && heldUp.CompareAndSwap(false, true) {
+			if c.Method == memstore.Commit && len(c.Txn.Ops) > 0 && c.Txn.Ops[0].Delete &&
+				heldUp.CompareAndSwap(false, true) {
 				l.put(t, store.Op{Key: record.WriterKey, Delete: true}) // as if its lease had ended
 				if err := open(t, Config{}, l.Open("/x/", nil)).Close(); err != nil {
 					t.Error(err)

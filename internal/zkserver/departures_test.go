@@ -480,7 +480,8 @@ func TestManyGoAtOnce(t *testing.T) {
 				return memstore.Fault{}
 			}
 			if n := tries.Add(1); n <= 4 {
-				return memstore.Fault{Outcome: []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}[n%3]}
+				outcomes := []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}
+				return memstore.Fault{Outcome: outcomes[n%3]}
 			}
 			return memstore.Fault{}
 		}))

@@ -98,7 +98,8 @@ func TestSlowStoreServes(t *testing.T) {
 	for _, d := range []time.Duration{600, 1500, 2500, 3500, 4500} {
 		t.Run(fmt.Sprint(d*time.Millisecond), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(c memstore.Call) memstore.Fault {
+				backend := memstore.NewServer(memstore.Options{})
+				s := open(t, Config{}, backend.Open("/x/", func(c memstore.Call) memstore.Fault {
 					if c.Method == memstore.Emit {
 						return memstore.Fault{}
 					}
@@ -125,7 +126,8 @@ func TestSlowStoreServes(t *testing.T) {
 func TestSessionsDoNotAgeWhileOnlyLeasesWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hook, stall := stalling()
-		s := open(t, Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", func(call memstore.Call) memstore.Fault {
+		backend := memstore.NewServer(memstore.Options{})
+		s := open(t, Config{}, backend.Open("/x/", func(call memstore.Call) memstore.Fault {
 			if call.Method == memstore.Renew {
 				return memstore.Fault{}
 			}

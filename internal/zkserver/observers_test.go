@@ -118,7 +118,7 @@ func TestReplacedTreeKeepsAuthorsAndLeavesAGapInTheHistory(t *testing.T) {
 			t.Errorf("session %v at %q, known: %v", session, address, known)
 		}
 		if all, err := history.Runs(dir, time.Time{}); err != nil || len(all) != 2 || all[0].End != history.Failed {
-			t.Errorf("%+v, %v", all, err)
+			t.Errorf("got %+v, %v; want two runs, of which the first failed", all, err)
 		}
 	})
 }

@@ -107,7 +107,7 @@ func TestStartOnLaterFormat(t *testing.T) {
 	}
 	_, err := New(t.Context(), Config{Log: zerolog.Nop()}, st)
 	if !errors.Is(err, record.ErrVersion) || !strings.Contains(err.Error(), "hquorum 2.3.4 or later is needed") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v; want ErrVersion, asking for hquorum 2.3.4 or later", err)
 	}
 }
 
@@ -123,12 +123,12 @@ func TestStartOnFullStore(t *testing.T) {
 		s := open(t, Config{}, st)
 		defer s.Close()
 		if err := s.Health(); !errors.Is(err, store.ErrNoSpace) {
-			t.Errorf("%v", err)
+			t.Errorf("got %v; want ErrNoSpace", err)
 		}
 		time.Sleep(time.Minute)
 		if _, got, ok := connect(t, s, proto.ConnectRequest{}); !ok || !got.ReadOnly ||
 			!errors.Is(s.Health(), store.ErrNoSpace) {
-			t.Errorf("%+v %v %v", got, ok, s.Health())
+			t.Errorf("got %+v, %v, health %v; want a read-only session and ErrNoSpace", got, ok, s.Health())
 		}
 		server.SetFull(false)
 		time.Sleep(time.Second)
@@ -141,7 +141,7 @@ func TestRequireData(t *testing.T) {
 	server := memstore.NewServer(memstore.Options{})
 	st := server.Open("/x/", nil)
 	if _, err := New(t.Context(), Config{Log: zerolog.Nop(), RequireData: true}, st); !errors.Is(err, ErrNoData) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v; want ErrNoData", err)
 	}
 	if rev, err := st.Sync(context.Background()); err != nil || rev != 1 {
 		t.Errorf("revision %d, %v", rev, err)

@@ -93,7 +93,10 @@ func TestReadAndWatches(t *testing.T) {
 }
 
 func TestAbout(t *testing.T) {
-	s := open(t, Config{ID: "one", Version: "1.2", MaxClientCnxns: -1, MaxBuffer: 2000, Noted: func(znode.Path) bool { return false }}, memstore.New())
+	s := open(t, Config{
+		ID: "one", Version: "1.2", MaxClientCnxns: -1, MaxBuffer: 2000,
+		Noted: func(znode.Path) bool { return false },
+	}, memstore.New())
 	defer s.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -93,7 +93,8 @@ func TestBirthWithAnUnsureStore(t *testing.T) {
 		hook := func(c memstore.Call) memstore.Fault {
 			if c.Method == memstore.Commit && tries < 3 {
 				tries++
-				return memstore.Fault{Outcome: []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}[tries-1]}
+				outcomes := []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer}
+				return memstore.Fault{Outcome: outcomes[tries-1]}
 			}
 			return memstore.Fault{}
 		}

@@ -32,7 +32,8 @@ func newRecorder(t *testing.T) (*spans, *tracetest.SpanRecorder) {
 func TestSpansOfABatch(t *testing.T) {
 	s, recorder := newRecorder(t)
 	began := time.Now().Add(-100 * time.Millisecond)
-	s.call(metrics.StoreCall{Call: metrics.Commit, Began: began, Took: 60 * time.Millisecond}) // which the batch tells of
+	// The batch tells of this call.
+	s.call(metrics.StoreCall{Call: metrics.Commit, Began: began, Took: 60 * time.Millisecond})
 	s.batch(commit.Committed{Writes: 5, Ops: 7, Compares: 3, Began: began, Took: 60 * time.Millisecond})
 	ended := recorder.Ended()
 	if len(ended) != 3 {

@@ -18,7 +18,7 @@ func TestWholeOrNotAtAll(t *testing.T) {
 	check := func(when, want string) {
 		t.Helper()
 		if text, err := os.ReadFile(name); string(text) != want || err != nil {
-			t.Errorf("%s: %q, %v", when, text, err)
+			t.Errorf("%s: got %q, %v; want %q", when, text, err, want)
 		}
 	}
 	if err := Replace(name, []byte("old")); err != nil {

@@ -83,7 +83,8 @@ const (
 	HungFlush = 3 * time.Second
 	// StuckFlush is the flush time from which a disk gets no Slack, with the default tick.
 	StuckFlush = Silence * 3 / 4
-	// ResponseTimeout is how long another member may take to respond, and ResponseTTL is how long its response stays valid.
+	// ResponseTimeout is how long another member may take to respond, and ResponseTTL is how long its response stays
+	// valid.
 	ResponseTimeout = 2 * time.Second
 	ResponseTTL     = 8 * time.Second
 
@@ -92,10 +93,10 @@ const (
 	// A slow disk gets a Slack of slackFlushes times its flush time. A linearizable read of a busy etcd takes up to ten
 	// flushes.
 	slackFlushes = 5
-	// A member hands its work to another one that is faster by the factor ClearFactor. It stays aside while the other one
-	// is faster by the factor StayAsideFactor, so that one more wait elsewhere does not bring it back.
+	// A member hands its work to another one that is faster by the factor ClearFactor. It stays aside while the other
+	// one is faster by the factor StayAsideFactor, so that one more wait elsewhere does not bring it back.
 	ClearFactor, StayAsideFactor = 4, 2
-	// A read of an external etcd is late if it takes longer than a majority's reads, multiplied by the factor LateFactor,
-	// plus Slow.
+	// A read of an external etcd is late if it takes longer than a majority's reads, multiplied by the factor
+	// LateFactor, plus Slow.
 	LateFactor = 3
 )

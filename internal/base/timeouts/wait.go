@@ -57,8 +57,8 @@ func Hedge[T any](
 	return value, err
 }
 
-// Watermark is a watermark: a time up to which something is known to hold. It only moves forward, and takes no lock. The
-// zero value covers no time.
+// Watermark is a watermark: a time up to which something is known to hold. It only moves forward, and takes no lock.
+// The zero value covers no time.
 type Watermark struct{ at atomic.Pointer[position] }
 
 type position struct {

@@ -97,8 +97,8 @@ func recovers(s *site) string {
 				return false
 			}
 		}
-		return x.Quorum != "" && x.AtRecordedAddress() && y.AtRecordedAddress() && x.knowsAddressOf(y) && y.knowsAddressOf(x) &&
-			s.hosts[a].within(s.hosts[b].disk)
+		return x.Quorum != "" && x.AtRecordedAddress() && y.AtRecordedAddress() &&
+			x.knowsAddressOf(y) && y.knowsAddressOf(x) && s.hosts[a].within(s.hosts[b].disk)
 	}
 	expected := usable(0, 1) || usable(1, 0) || usable(0, 2) || usable(2, 0) || usable(1, 2) || usable(2, 1)
 	if s.run(400, 0); s.violation == "" && expected && !s.whole() {
@@ -214,7 +214,8 @@ func TestModelOfCopiesFindsPlantedBugs(t *testing.T) {
 		"the newest data is lost": func(d *decisions) { d.turn = func(*Handshake, []Reply) string { return "" } },
 		"a running member is outvoted": func(d *decisions) {
 			d.turn = func(self *Handshake, others []Reply) string {
-				if reason := StartOrder(self, others); DataNeeded(self, others) || strings.Contains(reason, "older data") {
+				if reason := StartOrder(self, others); DataNeeded(self, others) ||
+					strings.Contains(reason, "older data") {
 					return reason
 				}
 				return ""

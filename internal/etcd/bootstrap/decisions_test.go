@@ -180,7 +180,8 @@ func TestLeadershipAndQuorumFlushNeedAnAgreeingMajority(t *testing.T) {
 		"the leader is locked":  {[]Reply{reply("a", "b", s), locked, reply("c", "b", s)}, false, 0},
 	} {
 		self, others := c.all[0].Handshake, c.all[1:]
-		if got, flush := self.LeaderConfirmed(others), self.QuorumFlush(others); got != c.unopposed || flush != c.flush {
+		got, flush := self.LeaderConfirmed(others), self.QuorumFlush(others)
+		if got != c.unopposed || flush != c.flush {
 			t.Errorf("%s: Unopposed() = %t, and QuorumFlush() = %v; want %t and %v",
 				name, got, flush, c.unopposed, c.flush)
 		}

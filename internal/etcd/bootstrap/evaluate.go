@@ -43,8 +43,8 @@ func sameQuorum(self *Handshake, others []Reply) (all []Reply) {
 	return all
 }
 
-// Evaluate decides whether a member's data belongs to the quorum. Only a server that serves can make the member retire its
-// data. If the member serves too, one rule decides for both of them, so that they never both yield.
+// Evaluate decides whether a member's data belongs to the quorum. Only a server that serves can make the member retire
+// its data. If the member serves too, one rule decides for both of them, so that they never both yield.
 func Evaluate(self *Handshake, others []Reply) DataState {
 	all := sameQuorum(self, others)
 	return cmp.Or(evaluateRemoval(self, all), evaluateSurvivor(self, all), evaluateClones(self, all),
@@ -208,8 +208,8 @@ func precedes(a, b *Handshake, voters []Reply) bool {
 	return cmp.Or(slices.Compare(claims(a), claims(b)), cmp.Compare(b.Own(), a.Own())) > 0
 }
 
-// WhyNotReplaceable returns the reason why a member may not replace itself yet, or "". The others must be a majority that
-// serves without it, so that its data is certainly no longer needed.
+// WhyNotReplaceable returns the reason why a member may not replace itself yet, or "". The others must be a majority
+// that serves without it, so that its data is certainly no longer needed.
 func WhyNotReplaceable(self *Handshake, others []Reply, why Retirement) string {
 	var serving []Reply
 	for _, r := range others {
@@ -229,8 +229,8 @@ func WhyNotReplaceable(self *Handshake, others []Reply, why Retirement) string {
 	return ""
 }
 
-// DataNeeded reports whether other servers of self's quorum answer, and none of them has a leader. The quorum may then need
-// self's data, even if raft has refused it. A server that is silent or hangs is no evidence of that.
+// DataNeeded reports whether other servers of self's quorum answer, and none of them has a leader. The quorum may then
+// need self's data, even if raft has refused it. A server that is silent or hangs is no evidence of that.
 func DataNeeded(self *Handshake, others []Reply) bool {
 	answering := sameQuorum(self, others)
 	return len(answering) > 0 && !slices.ContainsFunc(answering, mayServe)

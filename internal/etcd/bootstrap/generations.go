@@ -111,10 +111,10 @@ func (p *Past) lostTo(quorum *Past, written time.Time) *Loss {
 	return lost
 }
 
-// StartOrder returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as long as
-// that of a majority. If their disks were rolled back, that loses writes which another member still has. So while there
-// is no leader, only the majority with the newest data runs. The caller must not wait forever, since that majority may
-// fail.
+// StartOrder returns the reason why a member's etcd should not run yet, or "". Raft elects any member whose log is as
+// long as that of a majority. If their disks were rolled back, that loses writes which another member still has. So
+// while there is no leader, only the majority with the newest data runs. The caller must not wait forever, since that
+// majority may fail.
 func StartOrder(self *Handshake, others []Reply) string {
 	voters := filter(sameQuorum(self, others), func(r Reply) bool {
 		return r.Past != nil && r.Votes() && r.ID != self.ID

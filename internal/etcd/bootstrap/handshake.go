@@ -212,8 +212,8 @@ func (g *Handshake) agreeingVoters(others []Reply) (voters []*Handshake) {
 	return voters
 }
 
-// LeaderConfirmed reports whether a majority names g as its leader. No other member had then been elected when they were
-// probed, because etcd forgets its leader before it sends a vote.
+// LeaderConfirmed reports whether a majority names g as its leader. No other member had then been elected when they
+// were probed, because etcd forgets its leader before it sends a vote.
 func (g *Handshake) LeaderConfirmed(others []Reply) bool {
 	return g.Leader == g.ID && g.agreeingVoters(others) != nil
 }

@@ -16,8 +16,8 @@ func (among Among) has(list []string, m Member) bool {
 	return slices.ContainsFunc(m.URLs, func(url string) bool { return among(list, Address(url)) })
 }
 
-// ListMismatch returns the reason why a server with data must not call any member, or "". Its data belongs to a member at
-// another address, and its list leaves most of that quorum out: it may be a clone that is meant to run separately.
+// ListMismatch returns the reason why a server with data must not call any member, or "". Its data belongs to a member
+// at another address, and its list leaves most of that quorum out: it may be a clone that is meant to run separately.
 func ListMismatch(self *Handshake, among Among) string {
 	if self.AtRecordedAddress() {
 		return ""

@@ -79,8 +79,8 @@ func (d Dir) PutBackAdvice(aside string) string {
 		textfmt.ShellQuote(d.Path))
 }
 
-// MoveDerivedIn moves the files that were derived from retired data into etcd's directory, so that SetAside takes them along.
-// The journal, the history and the zxid of diverged data must never be used with the quorum's data.
+// MoveDerivedIn moves the files that were derived from retired data into etcd's directory, so that SetAside takes them
+// along. The journal, the history and the zxid of diverged data must never be used with the quorum's data.
 func (d Dir) MoveDerivedIn() error {
 	for _, name := range derivedFiles {
 		err := os.Rename(filepath.Join(d.Path, name), filepath.Join(d.Etcd(), name))
@@ -91,8 +91,8 @@ func (d Dir) MoveDerivedIn() error {
 	return nil
 }
 
-// MoveDerivedOut undoes MoveDerivedIn for data that was put back. Files that the member has derived from other data in the meantime
-// are renamed.
+// MoveDerivedOut undoes MoveDerivedIn for data that was put back. Files that the member has derived from other data in
+// the meantime are renamed.
 func (d Dir) MoveDerivedOut() error {
 	suffix := fmt.Sprint(".", time.Now().Unix())
 	for _, name := range derivedFiles {

@@ -80,7 +80,8 @@ func (d Dir) Prepare() (data *Summary, err error) {
 	if err := d.checkEmpty(); err != nil {
 		return nil, err
 	}
-	if err := files.DeleteUninitialized(d.Etcd()); err != nil { // with these files, etcd would wait forever for unknown members
+	// with these files, etcd would wait forever for unknown members
+	if err := files.DeleteUninitialized(d.Etcd()); err != nil {
 		return nil, fault.Dir(d.Etcd(), err)
 	}
 	return nil, nil
@@ -118,8 +119,8 @@ func Prefixes(f *files.Files) (all []string) {
 	return all
 }
 
-// PrepareMember calls Prepare for a member of a quorum. If the member may replace itself, PrepareMember returns a description of
-// any damage instead of an error.
+// PrepareMember calls Prepare for a member of a quorum. If the member may replace itself, PrepareMember returns a
+// description of any damage instead of an error.
 func (d Dir) PrepareMember() (data *Summary, damage string, err error) {
 	if damage, err = d.reviewMark(); err != nil {
 		return nil, "", err

@@ -29,8 +29,8 @@ const (
 	minRestartRoom = 96 << 20
 )
 
-// Preflight checks d and its disk, and returns the findings. It also checks journal, which is the journal's directory if
-// that is outside of d.
+// Preflight checks d and its disk, and returns the findings. It also checks journal, which is the journal's directory
+// if that is outside of d.
 func (d Dir) Preflight(journal string) (_ []fault.Finding, err error) {
 	dir, exists := nearestExisting(d.Path)
 	data := fault.NewFinding("data directory", d.Path)

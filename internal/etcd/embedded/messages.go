@@ -21,10 +21,12 @@ var logFilter = zaplog.Filter{
 var droppedMessages = map[string]bool{
 	"Running http and grpc server on single port. This is not recommended for production.": true,
 	"simple token is not cryptographically signed":                                         true,
-	"server has stopped; skipping GoAttach":                                                true, // while it is being closed
-	"leadership transfer failed":                                                           true, // see Server.Close
-	"failed to apply request":                                                              true,
-	"failed to publish local member to cluster through raft":                               true, // it spins until it has one entry
+	// Logged while it is being closed.
+	"server has stopped; skipping GoAttach": true,
+	"leadership transfer failed":            true, // see Server.Close
+	"failed to apply request":               true,
+	// It spins until it has one entry.
+	"failed to publish local member to cluster through raft": true,
 }
 
 // debugMessages are etcd's warnings about other members. The probes report the same in one line, with the cause, so

@@ -209,8 +209,8 @@ func (f *Files) Settled() bool {
 	return alone && !slices.ContainsFunc(pending, raftEntry.mayWrite)
 }
 
-// WhyNotVoter returns the reason why this member has no vote, or "". The text completes a sentence that begins with "the
-// member".
+// WhyNotVoter returns the reason why this member has no vote, or "". The text completes a sentence that begins with
+// "the member".
 func (f *Files) WhyNotVoter() string {
 	id := f.log.member
 	switch self := f.db.members[id]; {

@@ -35,7 +35,9 @@ func client(t *testing.T, server *zkserver.Server) *zk.Conn {
 }
 
 // follow starts a Follow that ends with ctx.
-func follow(ctx context.Context, t *testing.T, server *zkserver.Server, to hbasemodel.Sink, roots ...string) <-chan error {
+func follow(
+	ctx context.Context, t *testing.T, server *zkserver.Server, to hbasemodel.Sink, roots ...string,
+) <-chan error {
 	t.Helper()
 	source, err := New(server, roots...)
 	if err != nil {

@@ -9,7 +9,11 @@ import (
 )
 
 func TestJSONRoundTrip(t *testing.T) {
-	want := hbasemodel.Traffic{Misses: []hbasemodel.Miss{{Path: "/x"}}, Refused: []hbasemodel.Refusal{{Session: 3}}, Openings: []hbasemodel.AddressCount{{"a", 1}}}
+	want := hbasemodel.Traffic{
+		Misses:   []hbasemodel.Miss{{Path: "/x"}},
+		Refused:  []hbasemodel.Refusal{{Session: 3}},
+		Openings: []hbasemodel.AddressCount{{"a", 1}},
+	}
 	text, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)

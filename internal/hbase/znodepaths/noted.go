@@ -66,9 +66,9 @@ func belowTop(path string) (parent, rel string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// IsServerZnode reports whether path is the ephemeral znode of an HBase server: a master, a backup master, a region server, or
-// the server that rolls the token keys. The path must be below one of roots or, if roots is empty, below any znode but
-// /. Noted does not allocate.
+// IsServerZnode reports whether path is the ephemeral znode of an HBase server: a master, a backup master, a region
+// server, or the server that rolls the token keys. The path must be below one of roots or, if roots is empty, below any
+// znode but /. Noted does not allocate.
 func IsServerZnode(path string, roots []string) bool {
 	_, rel, ok := Below(path, roots)
 	if !ok {

@@ -8,7 +8,8 @@ import (
 	"sync"
 )
 
-// ReviewInput is the input of Review: a member list, this server's entry in it, and the addresses on which the server listens.
+// ReviewInput is the input of Review: a member list, this server's entry in it, and the addresses on which the server
+// listens.
 type ReviewInput struct {
 	Members List
 	// Own is this server's entry, or the zero Entry if that is not known.

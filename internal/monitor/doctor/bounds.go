@@ -23,8 +23,10 @@ func bounds(t Thresholds) []Rule {
 			ID: "B1", Name: "long-listing", Severity: Warning, outage: canCause,
 			When: fillIn("The names of a znode's children take more than %v of jute.maxbuffer. Above %v, this is "+
 				"critical.", t.ListingWarning, t.ListingCritical),
-			Explanation: "The names of a znode's children come in one reply, which must not be longer than jute.maxbuffer: 1 MiB in a client by default. If it is longer, the " +
-				"client drops the connection, tries again, and fails again. HMasters have failed to start because of a long list of regions in transition.",
+			Explanation: "The names of a znode's children come in one reply, which must not be longer than " +
+				"jute.maxbuffer: 1 MiB in a client by default. If it is longer, the client drops the connection, " +
+				"tries again, and fails again. HMasters have failed to start because of a long list of regions in " +
+				"transition.",
 			Advice: "Raise jute.maxbuffer in the quorum and in every client: `-Djute.maxbuffer=4194304` in " +
 				"HBASE_OPTS. A ZooKeeper does not report its setting, so there, add " + textfmt.SilenceOption("B1") +
 				". Then find out why " +
@@ -35,11 +37,12 @@ func bounds(t Thresholds) []Rule {
 			ID: "B2", Name: "large-znode", Severity: Warning, outage: cannotCause,
 			When: fillIn("A znode holds more than %v KiB, or the paths of a session's ephemeral znodes take more "+
 				"than %v of jute.maxbuffer.", t.ZnodeBytes>>10, t.EphemeralsShare),
-			Explanation: "A quorum holds all its data in memory and sends each change to every server. Clients cannot read or write data that is larger than jute.maxbuffer. The " +
-				"end of a session with very many ephemeral znodes is a single transaction, too.",
-			Advice: "To see the data, run `hquorum znode PATH`. HBase's own znodes stay below 100 KiB, except for access rights and groups of very many tables or servers. " +
-				"Larger ones usually come from a program that uses the quorum to store data. Move that data " +
-				"elsewhere, or silence this check for the znode: " +
+			Explanation: "A quorum holds all its data in memory and sends each change to every server. Clients " +
+				"cannot read or write data that is larger than jute.maxbuffer. The end of a session with very many " +
+				"ephemeral znodes is a single transaction, too.",
+			Advice: "To see the data, run `hquorum znode PATH`. HBase's own znodes stay below 100 KiB, except for " +
+				"access rights and groups of very many tables or servers. Larger ones usually come from a program " +
+				"that uses the quorum to store data. Move that data elsewhere, or silence this check for the znode: " +
 				textfmt.FlagOrField("", "add ") + textfmt.SilenceOption("B2=PATH") + ".",
 			check: &check{find: largeZnodes},
 		},
@@ -48,11 +51,12 @@ func bounds(t Thresholds) []Rule {
 			When: fillIn("A session has more than %v watches, or the quorum more than %v. Or one host uses more "+
 				"than %v of maxClientCnxns, or opens more than %v sessions a minute.",
 				t.SessionWatches, t.Watches, t.ConnectionShare, t.Openings),
-			Explanation: "Watches cost the quorum memory, and all watches of a znode fire at once. Up to HBase 2.4, every region server watches every other. The quorum refuses " +
-				"more than maxClientCnxns connections from one host, and this may hit a region server. A client that opens a session for each request keeps the quorum " +
-				"busy with sessions.",
-			Advice: "To see which clients these are, run `hquorum sessions` and `hquorum watches`. Let programs share one connection and close it. If many processes run on " +
-				"one host, raise maxClientCnxns.",
+			Explanation: "Watches cost the quorum memory, and all watches of a znode fire at once. Up to HBase 2.4, " +
+				"every region server watches every other. The quorum refuses more than maxClientCnxns connections " +
+				"from one host, and this may hit a region server. A client that opens a session for each request " +
+				"keeps the quorum busy with sessions.",
+			Advice: "To see which clients these are, run `hquorum sessions` and `hquorum watches`. Let programs " +
+				"share one connection and close it. If many processes run on one host, raise maxClientCnxns.",
 			check: &check{find: manyWatches},
 		},
 		{

@@ -20,8 +20,8 @@ func faults() []Rule {
 		{
 			ID: "C6", Name: "reads-fail", Severity: Critical, outage: canCause,
 			When: "hquorum's own reads of a region fail for 10 s. It reads a few regions at a time, in turn. " +
-				"With " + textfmt.CountersOption() + ", it is a warning if a server only counts broken scans or wrong " +
-				"checksums, in three readings.",
+				"With " + textfmt.CountersOption() + ", it is a warning if a server only counts broken scans or " +
+				"wrong checksums, in three readings.",
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks.",

@@ -30,8 +30,8 @@ type Input struct {
 	Parents []string
 	About   hbasemodel.About
 
-	// Sessions, Watches and Traffic were polled from the quorum at the time PolledAt. Each is nil if it is not known, and
-	// Untold then has the reason. The sessions have their roles filled in.
+	// Sessions, Watches and Traffic were polled from the quorum at the time PolledAt. Each is nil if it is not known,
+	// and Untold then has the reason. The sessions have their roles filled in.
 	Sessions       []*hbasemodel.Session
 	Watches        *hbasemodel.Watches
 	Traffic        *hbasemodel.Traffic

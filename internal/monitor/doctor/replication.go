@@ -25,8 +25,8 @@ func replication(t Thresholds) []Rule {
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
 			When: fillIn("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
-			Explanation: "The replication queues of a dead region server wait until another server claims them. Until then, their edits are not shipped, and their WALs stay in " +
-				"HDFS.",
+			Explanation: "The replication queues of a dead region server wait until another server claims them. " +
+				"Until then, their edits are not shipped, and their WALs stay in HDFS.",
 			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
 				"for ClaimReplicationQueuesProcedure in its log. Before that, a region server claims them when it " +
 				"starts, so restart one.",
@@ -34,8 +34,9 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned, outage: cannotCause,
-			When:        fillIn("A queue has outlived its peer by %v.", t.Orphaned),
-			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs that they list are never cleaned up, so HDFS fills up.",
+			When: fillIn("A queue has outlived its peer by %v.", t.Orphaned),
+			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs " +
+				"that they list are never cleaned up, so HDFS fills up.",
 			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
 				"shell`, and find out whether the peer was removed on purpose: only these queues say which edits it " +
 				"lacks. If it was, HBCK2's README describes the cleanup under \"replication\".",
@@ -45,8 +46,8 @@ func replication(t Thresholds) []Rule {
 			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
 			When: fillIn("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
 				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
-			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from the oldest WAL for a long time. They stay in HDFS, and the " +
-				"other cluster falls behind.",
+			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from " +
+				"the oldest WAL for a long time. They stay in HDFS, and the other cluster falls behind.",
 			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
 				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
 				"there?" + keepPeer,
@@ -54,27 +55,32 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P4", Name: "queue-claimed-often", Severity: Info, outage: cannotCause,
-			When:        fillIn("A queue has passed through more than %v servers.", t.Claims),
-			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each time. Servers die faster than they ship their edits.",
-			Advice:      "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like any other.",
-			check:       &check{find: claimedOften},
+			When: fillIn("A queue has passed through more than %v servers.", t.Claims),
+			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each " +
+				"time. Servers die faster than they ship their edits.",
+			Advice: "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like " +
+				"any other.",
+			check: &check{find: claimedOften},
 		},
 		{
 			ID: "P5", Name: "queues-left-behind", Severity: Info, outage: cannotCause,
 			When: "HBase 3 runs, and the quorum still has replication queues.",
-			Explanation: "HBase 3 keeps replication queues in its table hbase:replication, and moves those that it finds in ZooKeeper there. These were left behind, and nothing " +
-				"ships them.",
-			Advice: "Check whether MigrateReplicationQueueFromZkToTableProcedure has finished: look in `list_procedures` of `hbase shell`, and in the master's log. It " +
-				"waits until no region server of an earlier version is left.",
+			Explanation: "HBase 3 keeps replication queues in its table hbase:replication, and moves those that it " +
+				"finds in ZooKeeper there. These were left behind, and nothing ships them.",
+			Advice: "Check whether MigrateReplicationQueueFromZkToTableProcedure has finished: look in " +
+				"`list_procedures` of `hbase shell`, and in the master's log. It waits until no region server of an " +
+				"earlier version is left.",
 			check: &check{find: leftBehind},
 		},
 		{
 			ID: "P6", Name: "peers-need-quorum", Severity: Info, outage: cannotCause,
 			When: "An HBase before version 3 has a replication peer.",
-			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it has shipped, and aborts when that fails four times " +
-				"(ReplicationSourceManager). This is about 20 s after the quorum has gone. Without peers, it waits for its session's timeout.",
-			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 s. To outlast a minute, set zookeeper.recovery.retry to " +
-				"5 in the region servers' hbase-site.xml. The default is 3. hquorum cannot see that setting, so " +
+			Explanation: "Up to HBase 2.x, a region server with replication peers writes to the quorum how far it " +
+				"has shipped, and aborts when that fails four times (ReplicationSourceManager). This is about 20 s " +
+				"after the quorum has gone. Without peers, it waits for its session's timeout.",
+			Advice: "Restart the quorum's servers one at a time. If there is only one, it has to be back within 15 " +
+				"s. To outlast a minute, set zookeeper.recovery.retry to 5 in the region servers' hbase-site.xml. " +
+				"The default is 3. hquorum cannot see that setting, so " +
 				"add " + textfmt.SilenceOption("P6") + " afterwards.",
 			check: &check{find: needQuorum},
 		},

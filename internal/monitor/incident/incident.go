@@ -45,8 +45,8 @@ type Facts struct {
 	// FindingsIncomplete means that Problems may be incomplete.
 	FindingsIncomplete bool
 
-	// Members are the quorum's own events. MemberProblems are the findings about it that are open at To, and EndedMemberProblems
-	// those that ended earlier.
+	// Members are the quorum's own events. MemberProblems are the findings about it that are open at To, and
+	// EndedMemberProblems those that ended earlier.
 	Members             []membership.MemberEvent
 	MemberProblems      []doctor.Anomaly
 	EndedMemberProblems []Problem

@@ -45,7 +45,8 @@ func TestOverviewSumsUpOutagesAndWatchedTime(t *testing.T) {
 		problem("A5", doctor.Critical, -5, 1), problem("M2", doctor.Critical, 52, 54),
 		problem("P3", doctor.Warning, 20, 30),
 	}
-	if got, want := BuildEventLog(f).Overview, "2 outages, 3 min in all; 1 warning; watched for 17 of 60 min"; got != want {
+	const overview = "2 outages, 3 min in all; 1 warning; watched for 17 of 60 min"
+	if got, want := BuildEventLog(f).Overview, overview; got != want {
 		t.Errorf("got %q; want %q", got, want)
 	}
 	f.Problems[1].Unseen = true
@@ -184,7 +185,8 @@ func TestRestoreIsNamed(t *testing.T) {
 
 	f = quietFacts(t)
 	f.Members = restore
-	if got := BuildEventLog(f); len(got.Outages) > 0 || len(got.Unusual) != 1 || !strings.Contains(got.Unusual[0].Text, named) {
+	if got := BuildEventLog(f); len(got.Outages) > 0 || len(got.Unusual) != 1 ||
+		!strings.Contains(got.Unusual[0].Text, named) {
 		t.Errorf("without a departure: got %+v; want no outage, and %q", got, named)
 	}
 }

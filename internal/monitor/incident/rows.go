@@ -24,7 +24,8 @@ const maxChangeInterval = time.Second
 
 // rows returns all that happened to the cluster, in chronological order.
 func (f *Facts) rows() []apitypes.DescribedEvent {
-	rows := append(f.eventRows(), slices.Concat(foreignChangeRows(f.ForeignChanges), f.findingRows(), f.troubleRows())...)
+	rows := append(f.eventRows(),
+		slices.Concat(foreignChangeRows(f.ForeignChanges), f.findingRows(), f.troubleRows())...)
 	for n := range rows {
 		rows[n].Cluster = f.Snapshot.Cluster.Parent
 	}

@@ -104,7 +104,9 @@ func (p *Prober) failureOf(err error, answered bool) *failure {
 	var untrusted *hbaseclient.UntrustedError
 	switch {
 	case errors.As(err, &untrusted):
-		return &failure{hbasemodel.FailureSkipped, untrusted.Error() + "; " + hbaseclient.TrustAdvice(), loginRetryDelay}
+		return &failure{
+			hbasemodel.FailureSkipped, untrusted.Error() + "; " + hbaseclient.TrustAdvice(), loginRetryDelay,
+		}
 	case hbaserpc.HasClass(err, hbaserpc.AccessDenied, hbaserpc.FatalConnection),
 		errors.Is(err, hbaserpc.ErrAuthentication):
 		return p.loginFailure(err)

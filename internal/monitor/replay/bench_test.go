@@ -32,7 +32,9 @@ func day(b *testing.B, dir string, end time.Time) {
 	write := func(c record.Change, number int32) {
 		zxid++
 		if zxid%100_000 == 1 {
-			must(persistence.WriteArchiveSnapshot(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) { return zxid - 1, tree.Write(out) }))
+			must(persistence.WriteArchiveSnapshot(dir, zxid-1, func(out io.Writer) (znode.Zxid, error) {
+				return zxid - 1, tree.Write(out)
+			}))
 			if log != nil {
 				must(log.Close())
 			}

@@ -40,7 +40,8 @@ func TestNoFilesEndAServer(t *testing.T) {
 			_ = q.Follow(ctx, &stopAtPoint{&sourcetest.Mirror{}, q, stop})
 			stop()
 			for _, path := range []string{"/", "/hbase", ""} {
-				_, _ = q.Changes(t.Context(), sourceapi.ChangeFilter{Path: path, Below: true}, func(sourceapi.Change) {})
+				filter := sourceapi.ChangeFilter{Path: path, Below: true}
+				_, _ = q.Changes(t.Context(), filter, func(sourceapi.Change) {})
 			}
 			_ = q.Was(t.Context(), second(random.IntN(20)), hbasemodel.New(hbasemodel.Options{}))
 			_, _ = q.Sessions(t.Context())
@@ -58,7 +59,9 @@ func damagedHistory(t *testing.T, random *rand.Rand) (dir string) {
 	paths := []znode.Path{"/", "", "hbase", "//", "/hbase", "/hbase/rs", "/hbase/rs/", "/hbase/master", "/hbase/rs/a,1,2", "/zookeeper", "/\x00"}
 	tree := datatree.New()
 	for first := znode.Zxid(0); first < 20; first += 5 {
-		must(t, persistence.WriteArchiveSnapshot(dir, first, func(w io.Writer) (znode.Zxid, error) { return tree.Zxid, tree.Write(w) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(w io.Writer) (znode.Zxid, error) {
+			return tree.Zxid, tree.Write(w)
+		}))
 		log, err := persistence.NewLog(dir, 0, first+1)
 		must(t, err)
 		for zxid := first + 1; zxid <= first+5; zxid++ {

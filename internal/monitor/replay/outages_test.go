@@ -68,7 +68,7 @@ func TestHistoryLacksOnlyTheChangesDuringAnOutage(t *testing.T) {
 			continue
 		}
 		if err != nil || tree.Zxid != want {
-			t.Errorf("%+v: %v", at, err)
+			t.Errorf("%+v: got error %v; want the tree at zxid %v", at, err, want)
 		}
 	}
 	q, err := New(Options{Dir: dir})
@@ -186,7 +186,7 @@ func TestEarlierDeparturesKeepTheirDetails(t *testing.T) {
 	}
 	if len(sink.all) != 1 || sink.all[0].Connection != hbasemodel.ConnectionEnded ||
 		!sink.all[0].Heard.Equal(second(20)) || sink.all[0].Session != 7 {
-		t.Errorf("%+v", sink.all)
+		t.Errorf("got %+v; want only session 7, last heard at second 20, with its connection ended", sink.all)
 	}
 }
 

@@ -55,7 +55,9 @@ func files(t *testing.T, first znode.Zxid) (dir string) {
 		}
 	}
 	must(t, log.Close())
-	must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+	must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) {
+		return first, tree.Write(out)
+	}))
 	return dir
 }
 
@@ -100,7 +102,9 @@ func restarted(t *testing.T, starts ...int) (dir string) {
 	for _, at := range starts {
 		tree.Apply(created(tree.Zxid+1, at))
 		first := tree.Zxid
-		must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) { return first, tree.Write(out) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, first, func(out io.Writer) (znode.Zxid, error) {
+			return first, tree.Write(out)
+		}))
 		log, err := persistence.NewLog(dir, 0, first)
 		must(t, err)
 		change := created(first+1, at+1)
@@ -136,7 +140,9 @@ func restoredTwice(t *testing.T) (dir string) {
 		at := 100 * (i + 1)
 		tree, _, err := Tree(t.Context(), Options{Dir: dir, At: Point{Zxid: zxid}})
 		must(t, errors.Join(err, persistence.AbandonAfter(dir, zxid)))
-		must(t, persistence.WriteArchiveSnapshot(dir, zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, tree.Write(out) }))
+		must(t, persistence.WriteArchiveSnapshot(dir, zxid, func(out io.Writer) (znode.Zxid, error) {
+			return zxid, tree.Write(out)
+		}))
 		log, err := persistence.NewLog(dir, 0, zxid)
 		must(t, err)
 		first := &datatree.Txn{Zxid: zxid, Time: second(at).UnixMilli()}

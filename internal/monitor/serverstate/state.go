@@ -178,8 +178,8 @@ func MayBeScanner(r hbasemodel.RefusedLogin) bool {
 	return r.Anonymous && r.Session == 0 && (r.Count < minAttempts || r.Last.Sub(r.First) < minTime)
 }
 
-// DescribeUnread describes which znodes of a cluster could not be read, and which login would help. It returns "" if all were
-// read.
+// DescribeUnread describes which znodes of a cluster could not be read, and which login would help. It returns "" if
+// all were read.
 func DescribeUnread(c *hbasemodel.Cluster) string {
 	switch {
 	case len(c.Hidden) == 0 && c.Withheld:

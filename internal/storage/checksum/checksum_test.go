@@ -65,7 +65,8 @@ func sample(t *testing.T) (*memstore.Store, *checksum.Store, *writer) {
 	raw, w := memstore.New(), &writer{t: t}
 	st := checksum.New(raw)
 	w.write(st, put(record.MetaKey, "meta"), put(record.PageKey(1), "page"), put(record.LogKey(1), "old record"))
-	w.write(st, put(record.LogKey(2), "record"), put(record.RegistrationKey("/hbase/master", 2), "office"), del(record.LogKey(1)))
+	w.write(st, put(record.LogKey(2), "record"), put(record.RegistrationKey("/hbase/master", 2), "office"),
+		del(record.LogKey(1)))
 	return raw, st, w
 }
 

@@ -10,8 +10,9 @@
 //	digest   8 bytes: of the writer's tree after that record
 //	crc      4 bytes: CRC-32C of everything before it, in any version
 //
-// The covered keys are the records, the pages, the keys under record.RegistrationPrefix, record.HeadKey and record.MetaKey.
-// The total therefore reveals a damaged value, a damaged key, a lost key and a deleted key that has reappeared.
+// The covered keys are the records, the pages, the keys under record.RegistrationPrefix, record.HeadKey and
+// record.MetaKey. The total therefore reveals a damaged value, a damaged key, a lost key and a deleted key that has
+// reappeared.
 //
 // Data that a release before 1.1.0 wrote last has no seal, or a covered key that is newer than the seal. It is
 // unverified until the next seal is written.

@@ -30,8 +30,8 @@ var (
 // ErrReplaced means that an external etcd has been rebuilt, or restored with a new cluster ID.
 var ErrReplaced = errors.New("an etcd with another cluster ID has replaced the one that hquorum started on")
 
-// MinFreeBytes is the space that a new data directory needs: for two files of etcd's WAL, of 64 MB each, the journal, the
-// database and what is written at the start.
+// MinFreeBytes is the space that a new data directory needs: for two files of etcd's WAL, of 64 MB each, the journal,
+// the database and what is written at the start.
 const MinFreeBytes = 192 << 20
 
 // Dir adds advice for the operator to err, which was caused by dir or a file in it.

@@ -17,7 +17,8 @@ const maxGaps = 200
 // Provenance describes which zxids and sessions cannot have come from this tree. It may be incomplete, but is never
 // wrong. The zero value claims nothing.
 type Provenance struct {
-	// BootstrapZxid is the first zxid of a tree that started empty. It is 0 for a tree that was restored, imported or moved.
+	// BootstrapZxid is the first zxid of a tree that started empty. It is 0 for a tree that was restored, imported or
+	// moved.
 	BootstrapZxid znode.Zxid
 	// Tag is chosen at random together with BootstrapZxid. The passwords of the tree's sessions begin with it.
 	Tag [4]byte

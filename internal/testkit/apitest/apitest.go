@@ -160,8 +160,8 @@ func Ask(h http.Handler, target string, header ...string) *httptest.ResponseReco
 	return w
 }
 
-// MonitorWithLookups monitors the sample cluster with region lookups enabled. The server meta holds hbase:meta, and master is the
-// active master.
+// MonitorWithLookups monitors the sample cluster with region lookups enabled. The server meta holds hbase:meta, and
+// master is the active master.
 func MonitorWithLookups(t testing.TB, meta, master payload.ServerName) *monitor.Monitor {
 	t.Helper()
 	q := SampleQuorum()

@@ -151,7 +151,9 @@ func (f *faults) hook(c memstore.Call) memstore.Fault {
 			out.Outcome = memstore.Unavailable
 		}
 	case bad:
-		out.Outcome = []memstore.Outcome{memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late}[rng.IntN(4)]
+		out.Outcome = []memstore.Outcome{
+			memstore.Unavailable, memstore.LostRequest, memstore.LostAnswer, memstore.Late,
+		}[rng.IntN(4)]
 		out.Delay = latency(rng, time.Second)
 	}
 	if f.world.distant && c.Method == memstore.Commit {

@@ -77,9 +77,13 @@ func (r *relays) between(p *process) func() *zkserver.Relay {
 		p.mu.Lock()
 		p.relayed = l
 		p.mu.Unlock()
-		return &zkserver.Relay{Listener: l, Address: p.name, Leads: func() bool { return r.leads(p) }, Dial: func(_ context.Context, address string) (net.Conn, error) {
-			return r.dial(p.name, address)
-		}}
+		return &zkserver.Relay{
+			Listener: l, Address: p.name,
+			Leads: func() bool { return r.leads(p) },
+			Dial: func(_ context.Context, address string) (net.Conn, error) {
+				return r.dial(p.name, address)
+			},
+		}
 	}
 }
 

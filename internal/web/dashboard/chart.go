@@ -231,7 +231,9 @@ func numbers(loads []sourceapi.Load, of func(sourceapi.Load) float64) (points []
 }
 
 // steps are the possible intervals between ticks.
-var steps = []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 24 * time.Hour}
+var steps = []time.Duration{
+	time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 24 * time.Hour,
+}
 
 // ticks returns the axis labels in UTC. The script replaces them with labels in the user's time zone.
 func ticks(c *chart) (all []tick) {

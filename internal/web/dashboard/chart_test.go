@@ -16,7 +16,9 @@ func hour(h int) time.Time { return time.Date(2026, 3, 1, h, 0, 0, 0, time.UTC) 
 func TestLaneShowsItsValueAtTheCursor(t *testing.T) {
 	c := &chart{From: hour(0), To: hour(10), At: hour(4)}
 	points := []point{{hour(1), 3}, {hour(3), 2}, {hour(5), 4}}
-	want := lane{"Servers", "2", "4", "4", "M100.0 40H100.0V11.5H300.0V21.0H500.0V2.0H1000V40Z", "3600:3 10800:2 18000:4"}
+	want := lane{
+		"Servers", "2", "4", "4", "M100.0 40H100.0V11.5H300.0V21.0H500.0V2.0H1000V40Z", "3600:3 10800:2 18000:4",
+	}
 	if got := c.lane("Servers", points); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
@@ -34,8 +36,9 @@ func TestCloseEventsShareOneMark(t *testing.T) {
 			Time: hour(1).Add(time.Duration(minute) * time.Minute), Name: "x"})
 	}
 	all := []apitypes.DescribedEvent{
-		at(-120, hbasemodel.TableState), at(0, hbasemodel.RegionServerOnline), at(1, hbasemodel.RegionServerOffline), at(2, hbasemodel.DrainStart),
-		at(2, hbasemodel.DrainStop), at(2, hbasemodel.NamespaceAdded), at(60, hbasemodel.PeerAdded),
+		at(-120, hbasemodel.TableState), at(0, hbasemodel.RegionServerOnline), at(1, hbasemodel.RegionServerOffline),
+		at(2, hbasemodel.DrainStart), at(2, hbasemodel.DrainStop),
+		at(2, hbasemodel.NamespaceAdded), at(60, hbasemodel.PeerAdded),
 	}
 	want := []mark{
 		{10, hour(1), apitypes.Bad, "Region server left: x; Region server joined: x; Draining started: x; and 2 more"},
@@ -49,6 +52,6 @@ func TestCloseEventsShareOneMark(t *testing.T) {
 func TestTicksFallOnWholeHours(t *testing.T) {
 	got := ticks(&chart{From: hour(0).Add(30 * time.Minute), To: hour(8).Add(30 * time.Minute)})
 	if len(got) != 8 || got[0] != (tick{6.25, "01:00"}) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v; want 8 ticks, the first at 6.25 for 01:00", got)
 	}
 }

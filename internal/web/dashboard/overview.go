@@ -37,7 +37,9 @@ func (v *pageView) Master() masterCard {
 	if len(t.Past) > 0 && t.Past[0].Until.IsZero() {
 		t.Term, t.Past = t.Past[0], t.Past[1:]
 	}
-	t.Backups = slices.DeleteFunc(slices.Clone(v.Snapshot.Masters.Backups), func(m *hbasemodel.Master) bool { return m.AlsoActive })
+	t.Backups = slices.DeleteFunc(slices.Clone(v.Snapshot.Masters.Backups), func(m *hbasemodel.Master) bool {
+		return m.AlsoActive
+	})
 	return t
 }
 

@@ -89,7 +89,8 @@ var pages = []*page{
 
 // headings holds the heading that a card gets if its query to the quorum fails.
 var headings = map[string]string{
-	"roles": "Sessions by role", "sessions": "Sessions", "watches": "Watches", "traffic": "Unusual clients", "tree": "Tree", "others": "Other applications",
+	"roles": "Sessions by role", "sessions": "Sessions", "watches": "Watches", "traffic": "Unusual clients",
+	"tree": "Tree", "others": "Other applications",
 	"incident": "Incident", "changes": "Changes", "watchers": "Watchers",
 }
 

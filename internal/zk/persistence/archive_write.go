@@ -102,8 +102,8 @@ func (l *Log) Flush() error { return l.buffer.Flush() }
 // Close implements io.Closer.
 func (l *Log) Close() error { return errors.Join(l.buffer.Flush(), l.out.Close()) }
 
-// WriteArchiveSnapshot writes a snapshot for Archive to read, started right after the transaction zxid. write must write the
-// tree and return the last transaction whose changes the tree may contain. Only the file's owner may read it.
+// WriteArchiveSnapshot writes a snapshot for Archive to read, started right after the transaction zxid. write must
+// write the tree and return the last transaction whose changes the tree may contain. Only the file's owner may read it.
 func WriteArchiveSnapshot(dir string, zxid znode.Zxid, write func(io.Writer) (znode.Zxid, error)) error {
 	where := filepath.Join(dir, versionDir)
 	if err := os.MkdirAll(where, 0o700); err != nil {

@@ -125,7 +125,9 @@ func (d *divider) addSnapshot() error {
 	zxid, lead := d.tree.Zxid, d.lastChange
 	d.began, d.lastChange, d.lastEmptyEntry, d.divided = time.UnixMilli(lead.Time), nil, nil, true
 	lead.Clients = d.tree.Clients
-	err := WriteArchiveSnapshot(d.workDir(), zxid, func(out io.Writer) (znode.Zxid, error) { return zxid, d.tree.Write(out) })
+	err := WriteArchiveSnapshot(d.workDir(), zxid, func(out io.Writer) (znode.Zxid, error) {
+		return zxid, d.tree.Write(out)
+	})
 	if err != nil {
 		return err
 	}

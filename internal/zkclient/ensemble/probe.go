@@ -90,8 +90,8 @@ type ProbeSummary struct {
 // formerTimeout is how long a former server may take to answer. Its name may have to be resolved first.
 const formerTimeout = time.Second
 
-// ProbeFormer probes the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of a
-// standalone server, which is reached with the TLS settings of via. A server that does not respond in time counts as
+// ProbeFormer probes the ZooKeeper that hquorum replaces. servers is a configuration for ParseVoters, or the address of
+// a standalone server, which is reached with the TLS settings of via. A server that does not respond in time counts as
 // not running.
 func ProbeFormer(ctx context.Context, servers string, via access.Access) ProbeSummary {
 	ctx, cancel := context.WithTimeout(ctx, formerTimeout)

@@ -30,8 +30,8 @@ const (
 // ErrAhead means that the ensemble does not know the zxid that was passed to Join. Join again from 0.
 var ErrAhead = errors.New("the ensemble does not know the last transaction of the copy")
 
-// ErrHandshakeRefused means that the leader closed the connection during the handshake. It may require TLS or a login from
-// the ensemble's members.
+// ErrHandshakeRefused means that the leader closed the connection during the handshake. It may require TLS or a login
+// from the ensemble's members.
 var ErrHandshakeRefused = errors.New("the leader ends the connection at once")
 
 // ErrChanged is returned by Next after the ensemble's configuration has changed. Join again.

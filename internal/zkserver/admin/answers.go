@@ -85,7 +85,9 @@ func (w *Words) expirations() object {
 	}
 	hidden := 0
 	for _, o := range w.source.Ephemerals() {
-		owners = append(owners, member{strconv.FormatInt(int64(o.Session), 10), paths(w.visiblePaths(o.Paths, &hidden))})
+		owners = append(owners, member{
+			strconv.FormatInt(int64(o.Session), 10), paths(w.visiblePaths(o.Paths, &hidden)),
+		})
 	}
 	all := object{{"expiry_time_to_session_ids", expiries}, {"session_id_to_ephemeral_paths", owners}}
 	return withHidden(all, hidden)

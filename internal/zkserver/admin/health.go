@@ -107,8 +107,8 @@ func (w *Words) serveHealth(rw http.ResponseWriter, r *http.Request, status int)
 	})
 }
 
-// StartingWords returns the four-letter words of a server that has no tree yet. It answers like a server without a majority.
-// The handler serves the paths below /commands.
+// StartingWords returns the four-letter words of a server that has no tree yet. It answers like a server without a
+// majority. The handler serves the paths below /commands.
 func StartingWords(version string, whitelist []string) (*Words, http.Handler) {
 	w := NewWords(startingSource{version: version}, whitelist)
 	return w, http.HandlerFunc(w.serveCommands)

@@ -51,7 +51,8 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	for _, r := range f.Store {
 		out <- histogram(calls, r.Times, second, 14, 34, r.Call.String())
 		for reason, n := range r.Failed {
-			out <- prometheus.MustNewConstMetric(failures, prometheus.CounterValue, float64(n), r.Call.String(), metrics.FailureReason(reason).String())
+			out <- prometheus.MustNewConstMetric(failures, prometheus.CounterValue, float64(n),
+				r.Call.String(), metrics.FailureReason(reason).String())
 		}
 	}
 }
@@ -60,7 +61,9 @@ const second = 1e9 // nanoseconds
 
 // histogram has buckets at powers of two, from 2^low to 2^high of the snapshot's
 // unit, two apart. Where that is a number of things, the bucket ends one below.
-func histogram(desc *prometheus.Desc, s metrics.Snapshot, unit float64, low, high int, labels ...string) prometheus.Metric {
+func histogram(
+	desc *prometheus.Desc, s metrics.Snapshot, unit float64, low, high int, labels ...string,
+) prometheus.Metric {
 	buckets := map[float64]uint64{}
 	step, below := 2, 0.0
 	if unit == 1 {

@@ -89,8 +89,11 @@ func (f *fake) Figures() Figures {
 			ReadTimes: measured(time.Millisecond, 0, 1, 3, 9), WriteTimes: measured(time.Millisecond, 1, 4, 7),
 			Replies: conn.Sizes{Last: 20, Min: 16, Max: 106}, BytesSent: 512,
 		},
-		Commits:   commit.Stats{Batches: 3, Writes: 5},
-		Store:     []metrics.StoreReport{{Call: metrics.Commit, Times: measured(time.Millisecond, 2, 2)}, {Call: metrics.Load, Times: measured(time.Millisecond, 40)}},
+		Commits: commit.Stats{Batches: 3, Writes: 5},
+		Store: []metrics.StoreReport{
+			{Call: metrics.Commit, Times: measured(time.Millisecond, 2, 2)},
+			{Call: metrics.Load, Times: measured(time.Millisecond, 40)},
+		},
 		Followers: 2, Synced: 1, Batches: measured(1, 1, 4), Owned: 2, NearExpiry: 1, Silent: 0.75, Lag: 2 * time.Millisecond, Silence: 300 * time.Millisecond,
 		Connections: 2, Outstanding: 1, Zxid: 0x5003, Nodes: 6, Ephemerals: 2, DataSize: 46, Sessions: 2, Uptime: 491 * time.Millisecond,
 	}

@@ -198,8 +198,8 @@ func (c *Committer) Do(ctx context.Context, r tree.Request) Outcome {
 	return o
 }
 
-// DoWithCallback submits r and waits for its outcome, as Do does. It first passes the outcome to onDone, which follows the rules
-// of Write.Done and is called even if ctx has ended in the meantime.
+// DoWithCallback submits r and waits for its outcome, as Do does. It first passes the outcome to onDone, which follows
+// the rules of Write.Done and is called even if ctx has ended in the meantime.
 func (c *Committer) DoWithCallback(ctx context.Context, r tree.Request, onDone func(Outcome)) Outcome {
 	done := make(chan Outcome, 1)
 	w := &Write{Request: r, Done: func(o Outcome) { onDone(o); done <- o }}

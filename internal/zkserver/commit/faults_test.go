@@ -194,7 +194,7 @@ func TestTimedOutWritesAreLogged(t *testing.T) {
 		r := s.submit("", create("/a"))
 		pass(5 * time.Second)
 		if !errors.Is(r.Err, store.ErrUnknown) || !strings.Contains(logged.String(), `"writes":1`) {
-			t.Errorf("%+v, %s", r, logged)
+			t.Errorf("got %+v and the log %s; want ErrUnknown and one write in the log", r, logged)
 		}
 	})
 }

@@ -137,7 +137,10 @@ func hammer(t *testing.T, number uint64) {
 	for i := range 1 + int(number%3+1)/2 { // every third time alone
 		r := &random{Rand: rand.New(rand.NewPCG(number, uint64(i)))}
 		s := start(t, server.Open("", func(c memstore.Call) memstore.Fault {
-			f := memstore.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(100 * time.Millisecond)}
+			f := memstore.Fault{
+				Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond),
+				Delay: r.upTo(100 * time.Millisecond),
+			}
 			select {
 			case <-calm:
 				return f

@@ -174,9 +174,12 @@ func TestWriteDuringBypass(t *testing.T) {
 // The store gets each record exactly once, no matter how its reply is lost.
 func TestTransfersStoreEachRecordOnce(t *testing.T) {
 	for name, fault := range map[string]memstore.Fault{
-		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "unavailable": {Outcome: memstore.Unavailable},
-		"applied later": {Outcome: memstore.Late, Delay: 50 * time.Millisecond}, "applied much later": {Outcome: memstore.Late, Delay: 1500 * time.Millisecond},
-		"hanging": {Before: time.Minute},
+		"not applied":        {Outcome: memstore.LostRequest},
+		"applied":            {Outcome: memstore.LostAnswer},
+		"unavailable":        {Outcome: memstore.Unavailable},
+		"applied later":      {Outcome: memstore.Late, Delay: 50 * time.Millisecond},
+		"applied much later": {Outcome: memstore.Late, Delay: 1500 * time.Millisecond},
+		"hanging":            {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withJournal(t, func(t *testing.T, s *journaled) {

@@ -33,7 +33,10 @@ func leave(t *testing.T, number uint64) {
 	for i := range servers {
 		r := &random{Rand: rand.New(rand.NewPCG(number, uint64(i)))}
 		s := start(t, server.Open("", func(memstore.Call) memstore.Fault {
-			return memstore.Fault{Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond), Delay: r.upTo(20 * time.Millisecond)}
+			return memstore.Fault{
+				Before: r.upTo(3 * time.Millisecond), After: r.upTo(3 * time.Millisecond),
+				Delay: r.upTo(20 * time.Millisecond),
+			}
 		}), commit.Options{})
 		servers[i] = s
 		for k := range 3 {

@@ -230,6 +230,7 @@ func (c *Conn) respondExpired(r proto.ConnectRequest) error {
 func (c *Conn) respond(r proto.ConnectRequest, s session.Session) {
 	dst, mark := proto.BeginFrame(c.out.lock())
 	c.end(proto.ConnectResponse{
-		Timeout: int32(s.Timeout.Milliseconds()), SessionID: s.ID, Password: s.Password[:], ReadOnly: c.readOnly.Load(), HasReadOnly: r.HasReadOnly,
+		Timeout: int32(s.Timeout.Milliseconds()), SessionID: s.ID, Password: s.Password[:],
+		ReadOnly: c.readOnly.Load(), HasReadOnly: r.HasReadOnly,
 	}.Append(dst), mark)
 }

@@ -96,7 +96,8 @@ func TestRefusalsAreLoggedWithARemedy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				log := &warnings{}
-				r := &rig{T: t, store: memstore.NewServer(memstore.Options{Limits: store.Limits{Ops: 40, Compares: 40, Bytes: 40_000}})}
+				limits := store.Limits{Ops: 40, Compares: 40, Bytes: 40_000}
+				r := &rig{T: t, store: memstore.NewServer(memstore.Options{Limits: limits})}
 				r.server = r.start(zkserver.Config{Log: zerolog.New(log).Level(zerolog.WarnLevel)})
 				defer r.server.Close()
 				test.ask(r)

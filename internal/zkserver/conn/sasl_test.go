@@ -122,9 +122,12 @@ func TestFailedSASL(t *testing.T) {
 		code proto.Code
 		end  bool
 	}{
-		"refused":               {zkserver.Config{}, proto.AuthFailed, true},
-		"allowed":               {zkserver.Config{AllowFailedSASL: true}, proto.OK, false},
-		"allowed, but wanted":   {zkserver.Config{AllowFailedSASL: true, RequireAuth: []string{"sasl"}}, proto.SessionClosedRequireSASLAuth, true},
+		"refused": {zkserver.Config{}, proto.AuthFailed, true},
+		"allowed": {zkserver.Config{AllowFailedSASL: true}, proto.OK, false},
+		"allowed, but wanted": {
+			zkserver.Config{AllowFailedSASL: true, RequireAuth: []string{"sasl"}},
+			proto.SessionClosedRequireSASLAuth, true,
+		},
 		"another one is wanted": {zkserver.Config{RequireAuth: []string{"ip", "digest"}}, proto.AuthFailed, true},
 	} {
 		t.Run(name, func(t *testing.T) {

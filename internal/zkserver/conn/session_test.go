@@ -204,7 +204,8 @@ func TestWritesOfTheOldConnection(t *testing.T) {
 			}
 			return memstore.Fault{}
 		}
-		s, err := zkserver.New(context.Background(), zkserver.Config{}, memstore.NewServer(memstore.Options{}).Open("/x/", hook))
+		s, err := zkserver.New(context.Background(), zkserver.Config{},
+			memstore.NewServer(memstore.Options{}).Open("/x/", hook))
 		if err != nil {
 			t.Fatal(err)
 		}

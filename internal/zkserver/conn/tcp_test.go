@@ -133,5 +133,7 @@ func TestGoroutinesOfIdleConnections(t *testing.T) {
 func connGoroutines() []string {
 	stacks := make([]byte, 4<<20)
 	all := strings.Split(string(stacks[:runtime.Stack(stacks, true)]), "\n\n")
-	return slices.DeleteFunc(all, func(stack string) bool { return !strings.Contains(stack, "internal/zkserver/conn.") })
+	return slices.DeleteFunc(all, func(stack string) bool {
+		return !strings.Contains(stack, "internal/zkserver/conn.")
+	})
 }

@@ -24,7 +24,8 @@ func slowly(t *testing.T, throttle conn.Throttle, test func(r *rig)) {
 		r := &rig{T: t, store: memstore.NewServer(memstore.Options{})}
 		var slow atomic.Bool
 		var err error
-		r.server, err = zkserver.New(context.Background(), zkserver.Config{Whitelist: []string{"*"}, Throttle: throttle},
+		r.server, err = zkserver.New(context.Background(),
+			zkserver.Config{Whitelist: []string{"*"}, Throttle: throttle},
 			r.store.Open("/hquorum/", func(c memstore.Call) memstore.Fault {
 				if slow.Load() && c.Method == memstore.Commit {
 					return memstore.Fault{Before: time.Second}

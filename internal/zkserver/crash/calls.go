@@ -56,7 +56,8 @@ func (d *Detector) IsServerSession(id znode.SessionID, password []byte) bool {
 	return callGuarded(d, func() bool { return d.isServerSession(id, password) })
 }
 
-// ConnectionRejected records that the limit named by option rejected a connection, which may have come from a known process.
+// ConnectionRejected records that the limit named by option rejected a connection, which may have come from a known
+// process.
 func (d *Detector) ConnectionRejected(from netip.Addr, option string) {
 	d.runGuarded(func() { d.turnedAway(from, option) })
 }

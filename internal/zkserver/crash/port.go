@@ -271,22 +271,22 @@ func (d *Detector) unseen() map[znode.SessionID]Undetectable {
 				unseen[id] = Undetectable{Unreachable: p.names}
 			}
 		case p.proxied() && p.ports != nil:
-			unseen[id] = Undetectable{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, and "+
-				"its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
+			unseen[id] = Undetectable{Why: fmt.Sprintf("a proxy accepts connections to %s even at the unused port %d, "+
+				"and its restart would look like a crash", hostOf(string(p.ports[0])), unusedPort)}
 		case p.portShared:
-			unseen[id] = Undetectable{Why: fmt.Sprintf("other servers connect from the same address and name the same port, "+
-				"so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
+			unseen[id] = Undetectable{Why: fmt.Sprintf("other servers connect from the same address and name the same "+
+				"port, so %s may not be its own; a proxy or NAT is in between", p.ports[0])}
 		case refused(err) && lasted >= refusedReportDelay:
 			unseen[id] = Undetectable{Why: err.Error()}
 		case err != nil && !refused(err) && lasted >= unreachableReportDelay:
 			unseen[id] = Undetectable{Why: err.Error(), Unreachable: p.names}
 		case err == nil && p.unusedPortReply == unusedPortIgnored && p.ports != nil:
-			unseen[id] = Undetectable{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it may "+
-				"be behind a proxy; let its firewall admit hquorum to that port",
+			unseen[id] = Undetectable{Why: fmt.Sprintf("%s does not refuse connections at the unused port %d, so it "+
+				"may be behind a proxy; let its firewall admit hquorum to that port",
 				hostOf(string(p.ports[0])), unusedPort)}
 		case time.Now().Before(p.keepalive.gapsUntil) && d.o.UnreachableTimeout(p.paths[0]) > 0:
-			unseen[id] = Undetectable{Why: fmt.Sprintf("%s closes idle connections within 3 s, so --unreachable-timeout "+
-				"cannot tell when its machine is off", p.ports[0])}
+			unseen[id] = Undetectable{Why: fmt.Sprintf("%s closes idle connections within 3 s, so "+
+				"--unreachable-timeout cannot tell when its machine is off", p.ports[0])}
 		}
 	}
 	return unseen

@@ -150,7 +150,8 @@ func lastBefore(files *persistence.Archive, log, end znode.Zxid) znode.Zxid {
 	return last
 }
 
-// gapWriter writes one member's answer to disk. It never touches the log after the gap, which the Recorder may have open.
+// gapWriter writes one member's answer to disk. It never touches the log after the gap, which the Recorder may have
+// open.
 type gapWriter struct {
 	dir      string
 	gap      Request

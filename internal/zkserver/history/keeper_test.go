@@ -32,7 +32,8 @@ func TestExcessTransactionsAreDropped(t *testing.T) {
 	k := New(Options{})
 	k.Departed(record.Ephemeral{Path: "/hbase/master"}, &record.Departure{})
 	for i := range znode.Zxid(maxWaitingBytes>>20 + 1) {
-		k.Applied(i+1, &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a", Data: make([]byte, 1<<20)}}}, []int32{int32(i)})
+		change := record.Change{Kind: record.DataSet, Path: "/a", Data: make([]byte, 1<<20)}
+		k.Applied(i+1, &record.Txn{Changes: []record.Change{change}}, []int32{int32(i)})
 	}
 	if waiting, left, complete := k.takeEntries(nil); complete || len(waiting) > 0 || len(left) == 0 {
 		t.Errorf("takeEntries = %d bytes, %q, %v; want 0 bytes, one departure, false", len(waiting), left, complete)
@@ -63,13 +64,13 @@ func TestLoadsSurviveATornLine(t *testing.T) {
 	all, err := Loads(dir, now.Add(-2*time.Hour), time.Time{})
 	if err != nil || len(all) != 2 || all[0] != old || all[1].Requests < 1.9 || all[1].Requests > 2 ||
 		all[1].SlowWrites != 3 || all[1].Leaders != 1 || all[1].Refused != 1 || all[1].Away != 1500*time.Millisecond {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v; want the old load and the new one", all, err)
 	}
 	if err := purgeLoads(dir, now.Add(-30*time.Minute), 1<<20); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := Loads(dir, time.Time{}, time.Time{}); err != nil || !slices.Equal(left, all[1:]) {
-		t.Errorf("%+v, %v", left, err)
+		t.Errorf("got %+v, %v; want %+v", left, err, all[1:])
 	}
 }
 
@@ -77,7 +78,8 @@ func TestLoadsSurviveATornLine(t *testing.T) {
 func TestNextLog(t *testing.T) {
 	k := New(Options{Dir: t.TempDir()})
 	for zxid := range znode.Zxid(5) {
-		k.Applied(zxid+1, &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a"}}}, []int32{int32(zxid)})
+		change := record.Change{Kind: record.DataSet, Path: "/a"}
+		k.Applied(zxid+1, &record.Txn{Changes: []record.Change{change}}, []int32{int32(zxid)})
 	}
 	log, err := persistence.NewLog(k.o.Dir, 0, 1)
 	if err != nil {
@@ -170,10 +172,14 @@ func TestLogLimit(t *testing.T) {
 	for _, step := range []struct{ znodes, limit int }{{1, 64}, {30, 120}, {100, 256}, {20, 80}} {
 		var txn record.Txn
 		for ; znodes < step.znodes; znodes++ {
-			txn.Changes = append(txn.Changes, record.Change{Kind: record.ZnodeCreated, Path: znode.Root.Child(strconv.Itoa(znodes)), Data: data})
+			txn.Changes = append(txn.Changes, record.Change{
+				Kind: record.ZnodeCreated, Path: znode.Root.Child(strconv.Itoa(znodes)), Data: data,
+			})
 		}
 		for ; znodes > step.znodes; znodes-- {
-			txn.Changes = append(txn.Changes, record.Change{Kind: record.ZnodeDeleted, Path: znode.Root.Child(strconv.Itoa(znodes - 1))})
+			txn.Changes = append(txn.Changes, record.Change{
+				Kind: record.ZnodeDeleted, Path: znode.Root.Child(strconv.Itoa(znodes - 1)),
+			})
 		}
 		next := &record.Record{Head: record.Head{Zxid: k.r.Zxid() + 1}, Before: k.r.Zxid(), Txns: []record.Txn{txn}}
 		if err := k.r.Apply(store.Change{}, next, nil); err != nil {
@@ -192,7 +198,8 @@ func TestLargeBacklogIsFlushedAtOnce(t *testing.T) {
 		done := make(chan error)
 		go func() { done <- w.wait(t.Context()) }()
 		for i, size := range []int{flushBytes / 2, flushBytes / 2, 10} {
-			w.k.Applied(znode.Zxid(i+1), &record.Txn{Changes: []record.Change{{Kind: record.DataSet, Path: "/a", Data: make([]byte, size)}}}, []int32{1})
+			change := record.Change{Kind: record.DataSet, Path: "/a", Data: make([]byte, size)}
+			w.k.Applied(znode.Zxid(i+1), &record.Txn{Changes: []record.Change{change}}, []int32{1})
 			synctest.Wait()
 			if want := []znode.Zxid{0, 2, 2}[i]; w.lastZxid != want {
 				t.Errorf("after %d transactions, %d are written", i+1, w.lastZxid)
@@ -224,8 +231,9 @@ func TestDroppedTransactionsFailTheRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		all, err := Runs(w.k.o.Dir, time.Time{})
-		if err != nil || len(all) != 2 || all[0].End != Failed || !all[0].Until.Equal(completeUntil) || all[1].End != Running {
-			t.Errorf("%s: %+v, %v", what, all, err)
+		if err != nil || len(all) != 2 || all[0].End != Failed || !all[0].Until.Equal(completeUntil) ||
+			all[1].End != Running {
+			t.Errorf("%s: got %+v, %v; want a run that failed at %v and a running one", what, all, err, completeUntil)
 		}
 		if _, _, complete := w.k.takeEntries(nil); !complete {
 			t.Errorf("%s: something is missing after the new snapshot", what)
@@ -267,7 +275,8 @@ func TestFullDisk(t *testing.T) {
 	}
 	signal.Ignore(syscall.SIGXFSZ) // the signal would end the process
 	defer signal.Reset(syscall.SIGXFSZ)
-	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: uint64(len(line)) / 2, Max: limit.Max}); err != nil {
+	lowered := syscall.Rlimit{Cur: uint64(len(line)) / 2, Max: limit.Max}
+	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &lowered); err != nil {
 		t.Fatal(err)
 	}
 	defer func() {

@@ -45,8 +45,12 @@ func TestRunsSurviveATornLine(t *testing.T) {
 
 func TestDeparturesAreReadBackUntilPurged(t *testing.T) {
 	dir, k := t.TempDir(), New(Options{})
-	old, left := record.Ephemeral{Session: 1, Since: 5, Path: "/hbase/rs/a"}, record.Ephemeral{Session: 2, Since: 6, Path: "/hbase/rs/b\n"}
-	why := record.Departure{Cause: record.CauseServerDied, Left: 1000, Heard: 900, Silence: 12, Connection: record.ConnectionEnded, Server: "s"}
+	old := record.Ephemeral{Session: 1, Since: 5, Path: "/hbase/rs/a"}
+	left := record.Ephemeral{Session: 2, Since: 6, Path: "/hbase/rs/b\n"}
+	why := record.Departure{
+		Cause: record.CauseServerDied, Left: 1000, Heard: 900, Silence: 12,
+		Connection: record.ConnectionEnded, Server: "s",
+	}
 	k.Departed(old, &record.Departure{Cause: record.CauseClosed, Left: 10})
 	k.Departed(left, &why)
 	_, lines, _ := k.takeEntries(nil)
@@ -54,13 +58,13 @@ func TestDeparturesAreReadBackUntilPurged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all, err := Departures(dir, time.Time{}, time.Time{}); err != nil || len(all) != 2 {
-		t.Errorf("%v, %v", all, err)
+		t.Errorf("got %v, %v; want two departures", all, err)
 	}
 	if err := purgeDepartures(dir, time.UnixMilli(11), 1<<20); err != nil {
 		t.Fatal(err)
 	}
 	if all, err := Departures(dir, time.Time{}, time.Time{}); err != nil || len(all) != 1 || *all[left] != why {
-		t.Errorf("%v, %v", all, err)
+		t.Errorf("got %v, %v; want only the departure %v", all, err, why)
 	}
 }
 

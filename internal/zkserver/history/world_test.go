@@ -182,7 +182,9 @@ func (w *world) report(last time.Duration) *apitypes.Incident {
 	w.Helper()
 	end := time.Now()
 	w.pass(time.Second)
-	q, err := replay.New(replay.Options{Dir: w.o.Dir, At: replay.Point{Time: end}, Since: end.Add(-last), Kind: "hquorum"})
+	q, err := replay.New(replay.Options{
+		Dir: w.o.Dir, At: replay.Point{Time: end}, Since: end.Add(-last), Kind: "hquorum",
+	})
 	w.must(err)
 	l := monitor.New(monitor.Options{Quorum: q, Past: q, Events: replay.Events})
 	ctx, stop := context.WithCancel(w.Context())

@@ -131,7 +131,9 @@ func (s *TimedStore) Sync(ctx context.Context) (rev store.Revision, err error) {
 }
 
 // Grant implements store.Store.
-func (s *TimedStore) Grant(ctx context.Context, id store.LeaseID, ttl time.Duration) (granted time.Duration, err error) {
+func (s *TimedStore) Grant(
+	ctx context.Context, id store.LeaseID, ttl time.Duration,
+) (granted time.Duration, err error) {
 	err = s.measure(Grant, func() (err error) { granted, err = s.Store.Grant(ctx, id, ttl); return err })
 	return granted, err
 }

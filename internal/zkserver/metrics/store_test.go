@@ -69,7 +69,8 @@ func TestEveryCallIsMeasuredAndPassedOn(t *testing.T) {
 	}
 	ask()
 	for err, reason := range map[error]FailureReason{
-		store.ErrUnavailable: Unavailable, store.ErrUnknown: Unknown, store.ErrNoSpace: NoSpace, store.ErrClosed: OtherFailure,
+		store.ErrUnavailable: Unavailable, store.ErrUnknown: Unknown,
+		store.ErrNoSpace: NoSpace, store.ErrClosed: OtherFailure,
 	} {
 		b.err = fmt.Errorf("so it is: %w", err)
 		before := s.Reports(time.Now())

@@ -129,8 +129,9 @@ func look(n *node, p znode.Path) (data []byte, version int32, ok bool) {
 func TestWriterDies(t *testing.T) {
 	for name, fault := range map[string]memstore.Fault{
 		"before it writes": {Outcome: memstore.LostRequest}, "when it has written": {Outcome: memstore.LostAnswer},
-		"while it writes": {Outcome: memstore.Late, Delay: 30 * time.Millisecond}, "and its record comes late": {Outcome: memstore.Late, Delay: 3 * time.Second},
-		"having heard nothing": {Before: time.Minute},
+		"while it writes":           {Outcome: memstore.Late, Delay: 30 * time.Millisecond},
+		"and its record comes late": {Outcome: memstore.Late, Delay: 3 * time.Second},
+		"having heard nothing":      {Before: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

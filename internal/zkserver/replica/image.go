@@ -25,7 +25,8 @@ type Image struct {
 	last      znode.Zxid // the last zxid that the tree has used
 	itemsDone int        // the number of items that Pages has yielded
 	empty     bool       // it comes from NewTree
-	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits View.RegistrationOps.
+	// Copy means that the tree will continue as a copy of a ZooKeeper ensemble's. Pages then omits
+	// View.RegistrationOps.
 	Copy bool
 }
 
@@ -64,8 +65,8 @@ func (i *Image) PercentDone() int {
 	return 100 * i.itemsDone / max(len(v.nodes)+len(v.sessions)+len(v.arrivals)+len(v.departures), 1)
 }
 
-// Pages yields the puts that store the tree: its pages and, unless Copy is set, View.RegistrationOps. They may be committed
-// separately and in any order. They have no effect until the ops of First are committed.
+// Pages yields the puts that store the tree: its pages and, unless Copy is set, View.RegistrationOps. They may be
+// committed separately and in any order. They have no effect until the ops of First are committed.
 func (i *Image) Pages() iter.Seq[store.Op] {
 	return func(yield func(store.Op) bool) {
 		v := i.view
@@ -114,8 +115,8 @@ func (i *Image) FirstAt(now time.Time, zxid znode.Zxid) []store.Op {
 	return ops
 }
 
-// RegistrationOps returns a put of record.RegistrationKey for each ephemeral znode of an active master or a region server
-// (znode.Path.Office).
+// RegistrationOps returns a put of record.RegistrationKey for each ephemeral znode of an active master or a region
+// server (znode.Path.Office).
 func (v *View) RegistrationOps() []store.Op {
 	var ops []store.Op
 	for _, id := range v.EphemeralOwners() {
@@ -138,8 +139,8 @@ func Ops(r *record.Record, offices []tree.Registration) []store.Op {
 	return ops
 }
 
-// registrationOp returns the op that puts record.RegistrationKey for the znode n, which was created at p with czxid. If n is
-// nil, the op deletes the key.
+// registrationOp returns the op that puts record.RegistrationKey for the znode n, which was created at p with czxid. If
+// n is nil, the op deletes the key.
 func registrationOp(p znode.Path, czxid znode.Zxid, n *record.Node) store.Op {
 	op := store.Op{Key: store.Key(record.RegistrationKey(p, czxid)), Delete: n == nil}
 	if n != nil {

@@ -71,8 +71,8 @@ func (r *Replica) Source() *record.CopySource { return r.source.Load() }
 // CanReturn reports whether the tree can still be moved back to ZooKeeper. It does not lock.
 func (r *Replica) CanReturn() bool { return r.formerEnsemble.Load() != nil }
 
-// FormerEnsemble returns the servers of the ZooKeeper ensemble from which the tree was moved, as listed in its zoo.cfg. The
-// result is empty if they are unknown or CanReturn is false. Former does not lock.
+// FormerEnsemble returns the servers of the ZooKeeper ensemble from which the tree was moved, as listed in its zoo.cfg.
+// The result is empty if they are unknown or CanReturn is false. Former does not lock.
 func (r *Replica) FormerEnsemble() string {
 	if servers := r.formerEnsemble.Load(); servers != nil {
 		return *servers

@@ -80,7 +80,8 @@ func plan(r *replica.Replica, sizes replica.Sizes, requests ...tree.Request) (re
 		rec.Zxid += znode.Zxid(len(rec.Txns))
 		rec.Number++
 		if len(rec.Txns) > 0 {
-			ops = append(replica.Ops(rec, b.Registrations()), v.Checkpoint(rec.Zxid, nil, store.Limits{Ops: 100, Bytes: 1 << 30}, sizes)...)
+			ops = append(replica.Ops(rec, b.Registrations()),
+				v.Checkpoint(rec.Zxid, nil, store.Limits{Ops: 100, Bytes: 1 << 30}, sizes)...)
 		}
 	})
 	return rec, ops, results

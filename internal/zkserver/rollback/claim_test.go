@@ -24,8 +24,8 @@ func factsOf(has func(letter byte) bool) (f Facts) {
 
 // TestDecideMatchesTheTableInEveryState walks every state that a server can be in. Exactly one row must match it. In a
 // row, y and n mean that a fact holds or does not, and a dot means either. The columns are: writes are Lacking, the
-// loss is Noted, the tree is Gone, the server has a Mark, OtherEndpoints, Disputed, DisputePosted, reQuired, Imported, Restored,
-// Again.
+// loss is Noted, the tree is Gone, the server has a Mark, OtherEndpoints, Disputed, DisputePosted, reQuired, Imported,
+// Restored, Again.
 func TestDecideMatchesTheTableInEveryState(t *testing.T) {
 	rows := map[string]struct {
 		patterns string

@@ -113,8 +113,9 @@ var (
 )
 
 // TestScenariosMatchTheirGoldenFiles runs the files in testdata. Each command is an event, and its arguments are the
-// facts that differ from those of a healthy server. With disks=(own,other,…), a memberstatus.AsideTracker first compares the
-// delays of the servers that serve, out of three. Its verdict stays until the next comparison. Update the files with
+// facts that differ from those of a healthy server. With disks=(own,other,…), a memberstatus.AsideTracker first
+// compares the delays of the servers that serve, out of three. Its verdict stays until the next comparison. Update the
+// files with
 // -rewrite.
 func TestScenariosMatchTheirGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {

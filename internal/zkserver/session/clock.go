@@ -101,8 +101,8 @@ func (m *Manager) Refresh() {
 
 var errAskedToLeave = errors.New("session: the client is asked to move to a faster server")
 
-// SetSteppedAside sets whether this server has stepped aside, because a faster majority is serving. Call it several times a
-// second, from one goroutine at a time.
+// SetSteppedAside sets whether this server has stepped aside, because a faster majority is serving. Call it several
+// times a second, from one goroutine at a time.
 //
 // When the server steps aside, its sessions get a full timeout. Each is then disconnected once: a client that comes
 // back has no better server, and stays.

@@ -64,7 +64,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 func TestExpiryIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil), func(o *session.Options) { o.Log = zerolog.New(&log) })
+		s := start(t, "here", newServer(t, memstore.Options{}).Open("", nil),
+			func(o *session.Options) { o.Log = zerolog.New(&log) })
 		got, _ := s.open(minTimeout)
 		pass(time.Second)
 		s.Touch(got.ID)

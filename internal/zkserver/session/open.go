@@ -71,7 +71,9 @@ func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess boo
 // address, for record.Arrival.
 //
 // ErrExpired is final; with any other error the session may live on.
-func (m *Manager) Resume(ctx context.Context, id znode.SessionID, password []byte, timeout time.Duration, from string) (Session, error) {
+func (m *Manager) Resume(
+	ctx context.Context, id znode.SessionID, password []byte, timeout time.Duration, from string,
+) (Session, error) {
 	rec, err := m.authenticate(ctx, id, password)
 	if err != nil {
 		return Session{}, err

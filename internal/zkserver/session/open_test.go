@@ -134,7 +134,9 @@ func TestTakenIDs(t *testing.T) {
 // TestOpenThatFailsLeavesNothing: nobody keeps a session that its client never heard of.
 func TestOpenThatFailsLeavesNothing(t *testing.T) {
 	for name, fault := range map[string]memstore.Fault{
-		"not applied": {Outcome: memstore.LostRequest}, "applied": {Outcome: memstore.LostAnswer}, "later": {Outcome: memstore.Late, Delay: time.Second},
+		"not applied": {Outcome: memstore.LostRequest},
+		"applied":     {Outcome: memstore.LostAnswer},
+		"later":       {Outcome: memstore.Late, Delay: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -142,7 +142,8 @@ func (m *Manager) orphanTimeout(s *record.Session, writes bool) time.Duration {
 func (m *Manager) endOrphan(s Session, o *orphan) {
 	m.submitEnd(s, tree.CloseSession{ID: s.ID, Expired: true, Orphaned: true}, func(out commit.Outcome) {
 		if out.Failure() == nil {
-			m.o.Log.Warn().Str("session", s.ID.Hex()).Msg("session ends: its server is gone, and its client did not come back")
+			m.o.Log.Warn().Str("session", s.ID.Hex()).
+				Msg("session ends: its server is gone, and its client did not come back")
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -14,8 +14,8 @@ type Limits struct {
 	Bytes int
 	// TargetBytes is the size in bytes at which the batch accepts no more requests, or 0 for no such size.
 	TargetBytes int
-	// Registrations limits how many registrations may be created or deleted. A registration is the ephemeral znode of an
-	// active master or a region server (znode.Path.Registration).
+	// Registrations limits how many registrations may be created or deleted. A registration is the ephemeral znode of
+	// an active master or a region server (znode.Path.Registration).
 	Registrations int
 }
 

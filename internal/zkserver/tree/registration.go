@@ -30,8 +30,8 @@ func (p *plan) recordRegistration(path znode.Path, n *Node, created bool) {
 	p.registrations = append(p.registrations, o)
 }
 
-// Registrations returns the registrations that the batch creates or deletes. It leaves out those that are both created and
-// deleted within the batch.
+// Registrations returns the registrations that the batch creates or deletes. It leaves out those that are both created
+// and deleted within the batch.
 func (b *Batch) Registrations() []Registration {
 	var all []Registration
 	for _, o := range b.registrations {

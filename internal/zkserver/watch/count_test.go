@@ -23,10 +23,12 @@ func TestCountsAreRightBySessionAndByPath(t *testing.T) {
 	m.AddData("/gone", idle)
 	fire(m, deleted, "/gone")
 	sessions, paths := m.Counts()
-	if want := map[znode.SessionID]int{1: 2, 2: 4}; !maps.Equal(sessions, want) || !maps.Equal(m.CountBySession(), want) {
+	if want := map[znode.SessionID]int{1: 2, 2: 4}; !maps.Equal(sessions, want) ||
+		!maps.Equal(m.CountBySession(), want) {
 		t.Errorf("sessions %v, %v", sessions, m.CountBySession())
 	}
-	if want := []watch.PathCount{{Path: "/", Count: 1}, {Path: "/p", Count: 2}, {Path: "/x", Count: 3}}; !slices.Equal(paths, want) || m.Count() != 6 {
+	want := []watch.PathCount{{Path: "/", Count: 1}, {Path: "/p", Count: 2}, {Path: "/x", Count: 3}}
+	if !slices.Equal(paths, want) || m.Count() != 6 {
 		t.Errorf("paths %v of %d", paths, m.Count())
 	}
 }
