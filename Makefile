@@ -38,7 +38,7 @@ test-ci: ## what CI runs after make test: check, lint, races, a sample of each s
 SUITE := all
 SEEDED = SEED=$${SEED:-$$((RANDOM * 32768 + RANDOM + 1))}
 .PHONY: test-all
-test-all: ## every suite, for hours, with a fresh seed; or SUITE=move TEST=TestLive SEED=7
+test-all: ## every suite, for hours, with a fresh seed; or SUITE=move TEST=TestLiveMoveKeepsSessions SEED=7
 	@$(SEEDED) test/tools/suites $(SUITE)
 
 .PHONY: test-missing
@@ -94,8 +94,8 @@ bench.wide = $(MEASURE) ./bench/wide -run '^$$' -bench Wide -benchtime 1x
 bench.availability = TEST_SUITE=availability $(MEASURE) ./faults/availability -parallel 2 -compare \
   -run 'TestTroubles/$(CASES)'
 bench.disks = TEST_SUITE=availability $(MEASURE) ./faults/availability -compare -run 'TestSlowDisks/$(CASES)'
-bench.parts = go test ./shim/... ./internal/zkserver/... ./hbasemodel/... ./api ./internal/monitor ./internal/web/dashboard \
-  -run '^$$' -bench . -benchmem
+bench.parts = go test ./shim/... ./internal/zkserver/... ./internal/storage/... ./hbasemodel/... ./api \
+  ./internal/monitor ./internal/web/dashboard -run '^$$' -bench . -benchmem
 NAME := one
 ifndef bench.$(NAME)
 $(error NAME must be one of: $(sort $(patsubst bench.%,%,$(filter bench.%,$(.VARIABLES)))))
