@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/api/membership"
 )
 
-func TestJudgeDerivesStateAndCausesFromTheEvidence(t *testing.T) {
+func TestEvaluateDerivesStateAndCausesFromTheEvidence(t *testing.T) {
 	const ms, s, unheard = time.Millisecond, time.Second, membership.Unheard | membership.MissedRound
 	reports := func(c membership.Causes) Evidence { return Evidence{Report: &Report{Causes: c}} }
 	missedSince := func(c membership.Causes, age time.Duration) Evidence {

@@ -66,8 +66,10 @@ type loggedSource struct {
 	findings *incident.FindingLog
 }
 
-// Logbook implements incident.LogHolder.
-func (r loggedSource) Logbook() *incident.FindingLog { return r.findings }
+var _ incident.LogHolder = loggedSource{}
+
+// FindingLog implements incident.LogHolder.
+func (r loggedSource) FindingLog() *incident.FindingLog { return r.findings }
 
 // Options configures a Site.
 type Options struct {

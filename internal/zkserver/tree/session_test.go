@@ -117,9 +117,10 @@ func TestDeleteEphemerals(t *testing.T) {
 		t.Errorf("of another epoch: %v", err)
 	}
 	closing := internal(end)
-	closing.Epoch = 1
-	results := w.land(w.plan(some(1, 2), w.request(createMode("/a", znode.ModeEphemeral)),
-		internal(tree.MoveSession{ID: session, Timeout: 4000}), some(1, 1), some(1, 2), some(1, 2), closing))
+	closing.Epoch = 2
+	w.must(internal(tree.MoveSession{ID: session, Timeout: record.EndingTimeout}))
+	results := w.land(w.plan(some(2, 2), w.request(createMode("/a", znode.ModeEphemeral)),
+		internal(tree.MoveSession{ID: session, Timeout: 4000}), some(2, 1), some(2, 2), some(2, 2), closing))
 	for i, want := range []struct {
 		paths []znode.Path
 		err   error
