@@ -12,6 +12,9 @@ go -C ./$(4) build -v $(3) -o $(CURDIR)/bin/$(1) $(2) 2>&1 | awk -v all=$$all \
 exit $${PIPESTATUS[0]}
 endef
 
+# These share their build cache with test/tools/suites.
+demo demo-three demo-move check lint: export GOFLAGS := -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
+
 .PHONY: demo
 demo: ## a real HBase (HBASE=2.6.4 or 2.2.3) on hquorum; stays until Ctrl-C
 	$(call build,demo,./tools/demo,,test)

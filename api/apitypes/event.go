@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 

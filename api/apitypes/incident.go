@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // Incident is a one-page account of what happened to a cluster between two moments.

@@ -3,7 +3,7 @@ package apitypes
 import (
 	"github.com/hquorum/hquorum/api/membership"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/hbasemodel/doctor"
 )
 
 // Completeness describes whether the quorum has provided the requested data. Told means that it has.

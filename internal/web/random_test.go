@@ -230,6 +230,7 @@ var pageParameters = strings.Fields("all at cluster from last name only path q r
 
 // TestOddAddressesBreakNoPage gives long and malformed values to each parameter of each route and page.
 func TestOddAddressesBreakNoPage(t *testing.T) {
+	suite.In(t, suite.Seeds, suite.LongRace)
 	recorded, err := sourcetest.Recording("../../hbasemodel/payload/testdata/2.6.4.txt")
 	if err != nil {
 		t.Fatal(err)

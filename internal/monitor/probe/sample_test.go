@@ -183,6 +183,7 @@ const (
 
 // A table that denies reads raises no alarm, and gets one read an hour, however many servers it has.
 func TestDeniedReadsAreQuietAndRare(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Doctor)
 	for name, denial := range map[string]error{
 		"access control":               exception(hbaserpc.AccessDenied),
 		"a throttle":                   exception(throttled),
@@ -191,10 +192,10 @@ func TestDeniedReadsAreQuietAndRare(t *testing.T) {
 		"a coprocessor, with a cause":  thrown("com.example.Forbidden", inHook, because),
 		"a server that lacks the call": exception(hbaserpc.UnsupportedMethod),
 	} {
-		if testing.Short() && name != "access control" { // one is enough for the race detector
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
+			if name != "access control" { // each takes seconds to simulate its hour
+				suite.In(t, suite.Doctor)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, "2.6.4", 8, 1)
 				w.uncounted = true

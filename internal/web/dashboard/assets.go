@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"net/http"
 	"path"
+	"sync"
 	"time"
 )
 
@@ -15,7 +16,10 @@ var assets embed.FS
 //go:embed templates
 var sources embed.FS
 
-var templates = template.Must(template.New("").Funcs(templateFuncs).ParseFS(sources, "templates/*.html"))
+// templates are parsed for the first page, because that would delay the start of every command.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(templateFuncs).ParseFS(sources, "templates/*.html"))
+})
 
 // asset gives the address of an asset, which changes with what it holds.
 func asset(name string) (string, error) {

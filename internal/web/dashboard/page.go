@@ -167,7 +167,7 @@ func (v *pageView) render(w io.Writer) error {
 	for _, d := range outer {
 		byID[d.ID] = d
 	}
-	return templates.ExecuteTemplate(w, "page", struct {
+	return templates().ExecuteTemplate(w, "page", struct {
 		*pageView
 		Outer map[string]renderedCard
 		Inner []renderedCard
@@ -205,7 +205,7 @@ func (v *pageView) draw(ids []string) ([]renderedCard, error) {
 // execute returns a template's output.
 func execute(name string, data any) (template.HTML, error) {
 	var out bytes.Buffer
-	err := templates.ExecuteTemplate(&out, name, data)
+	err := templates().ExecuteTemplate(&out, name, data)
 	return template.HTML(bytes.TrimSpace(out.Bytes())), err
 }
 

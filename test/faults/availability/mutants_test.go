@@ -141,7 +141,7 @@ func (m mutant) overlay(t *testing.T) string {
 
 // TestPlantsFit checks that the mutants still apply to the product's code.
 func TestPlantsFit(t *testing.T) {
-	suite.In(t, suite.Planted, suite.Sample)
+	suite.In(t, suite.Planted)
 	for _, m := range planted {
 		t.Run(m.name, func(t *testing.T) { m.overlay(t) })
 		for _, name := range m.faults {
