@@ -21,8 +21,8 @@ type Visitor struct {
 	Listed func(path string) bool
 	// Note returns the note of a finding's event without protected names.
 	Note func(Event) string
-	// Present is the current model, if the one to be shown is a model of the past. What is protected now is hidden in
-	// the past, too.
+	// Present is set when a model of the past is shown. It is the current model, whose ACLs then apply as well: what is
+	// protected now is also hidden in the past.
 	Present *Model
 }
 

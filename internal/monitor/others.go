@@ -152,7 +152,7 @@ type program struct {
 	leaderTitle string
 	// markers are children that the program's root znode always has.
 	markers []string
-	// parent, if set, is the name of a znode whose children are all roots of this program, whatever they contain.
+	// parent, if set, names a znode below which each child is the root of one installation of this program.
 	parent string
 	// root lists the other children of "/" that belong to the program if it runs without a chroot.
 	root    []string

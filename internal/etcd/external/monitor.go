@@ -164,9 +164,9 @@ func (m *monitor) noteStatus(e *endpoint, s *pb.StatusResponse) {
 // unknownLeader stands for the ID of a leader that is not known.
 const unknownLeader = 1<<64 - 1
 
-// askStatus asks a member for its status. Early releases of etcd 3.6 return that only to root. The result is then a
-// substitute with only the IDs and the term, and standIn is true. Pass the last call's standIn as restricted, so that
-// the request is not refused again.
+// askStatus asks a member for its status. Early releases of etcd 3.6 refuse that to all users but root. askStatus then
+// builds a partial status, with only the IDs and the term, and sets standIn. Pass that as restricted in the next call,
+// which then skips the refused request.
 func askStatus(
 	ctx context.Context, conn grpc.ClientConnInterface, restricted bool,
 ) (s *pb.StatusResponse, standIn bool, err error) {
