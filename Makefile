@@ -14,6 +14,7 @@ endef
 
 # These share their build cache with test/tools/suites.
 demo demo-three demo-move check lint: export GOFLAGS := -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
+demo demo-three demo-move check lint: export CGO_ENABLED := 0
 
 .PHONY: demo
 demo: ## a real HBase (HBASE=2.6.4 or 2.2.3) on hquorum; stays until Ctrl-C

@@ -38,7 +38,7 @@ func serve(t *testing.T, q *sourcetest.Quorum) (string, *monitor.Monitor) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		l.Run(ctx)
+		_ = l.Run(ctx) // it returns only ctx's error
 	}()
 	server := httptest.NewServer(api.Handler((*front.Lookout)(l), api.Options{Context: ctx}))
 	t.Cleanup(func() {

@@ -35,17 +35,17 @@ func Evaluate(e Evidence) membership.Condition {
 	case e.Missing:
 		return membership.Condition{State: membership.Down}
 	case c.Has(membership.DatabaseHangs):
-		return membership.Condition{membership.Hung, c &^ membership.Aside}
+		return membership.Condition{State: membership.Hung, Causes: c &^ membership.Aside}
 	case !c.Has(membership.Unheard|membership.Stale|membership.TooOld|membership.Suspended|membership.Unproven) &&
 		(!c.Has(membership.Aside) || c.Has(membership.NoLease)):
 		// This holds even with DiskHangs, which a handshake still reports for a few flushes after the hang.
-		return membership.Condition{membership.Serving, c}
+		return membership.Condition{State: membership.Serving, Causes: c}
 	case c.Has(membership.Aside):
-		return membership.Condition{membership.Slow, c}
+		return membership.Condition{State: membership.Slow, Causes: c}
 	case c.Has(membership.DiskHangs):
-		return membership.Condition{membership.Hung, c}
+		return membership.Condition{State: membership.Hung, Causes: c}
 	}
-	return membership.Condition{membership.Away, c}
+	return membership.Condition{State: membership.Away, Causes: c}
 }
 
 // currentCauses returns the causes that follow from r now. The causes that decide whether a member serves stay valid

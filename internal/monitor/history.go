@@ -232,7 +232,7 @@ func (l *Monitor) change(c *sourceapi.Change) (*apitypes.Change, error) {
 	maps.Copy(names, after)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if before[name] != after[name] {
-			shown.Fields = append(shown.Fields, apitypes.Field{name, before[name], after[name]})
+			shown.Fields = append(shown.Fields, apitypes.Field{Name: name, Old: before[name], New: after[name]})
 		}
 	}
 	return shown, nil

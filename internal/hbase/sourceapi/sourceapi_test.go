@@ -12,7 +12,7 @@ func TestJSONRoundTrip(t *testing.T) {
 	want := hbasemodel.Traffic{
 		Misses:   []hbasemodel.Miss{{Path: "/x"}},
 		Refused:  []hbasemodel.Refusal{{Session: 3}},
-		Openings: []hbasemodel.AddressCount{{"a", 1}},
+		Openings: []hbasemodel.AddressCount{{Address: "a", Count: 1}},
 	}
 	text, err := json.Marshal(want)
 	if err != nil {

@@ -40,7 +40,9 @@ func TestPeerAsJSON(t *testing.T) {
 	peer := payload.PeerConfig{
 		ClusterKey: "zk:2181:/x", Configuration: []payload.Pair{{Name: "password", Value: "hush"}}, Serial: true,
 		Data: []payload.BytesPair{{First: []byte("k\x00"), Second: []byte("hush")}}, Unknown: []byte("hush"),
-		Tables: []payload.TableFamilies{{payload.TableName{Namespace: "ns", Qualifier: "t"}, []string{"f"}}},
+		Tables: []payload.TableFamilies{
+			{Table: payload.TableName{Namespace: "ns", Qualifier: "t"}, Families: []string{"f"}},
+		},
 	}
 	const want = `{"clusterKey":"zk:2181:/x","tables":[{"table":"ns:t","families":["f"]}],"serial":true,` +
 		`"configurationKeys":["password"],"dataKeys":["k\\x00"]}`

@@ -94,13 +94,16 @@ func TestMessages(t *testing.T) {
 			KindPeer,
 			payload.PeerConfig{
 				ClusterKey: "zk1,zk2:2181:/hbase", Endpoint: "org.example.Endpoint",
-				Data:          []payload.BytesPair{{[]byte("k\x00"), []byte("v")}},
+				Data:          []payload.BytesPair{{First: []byte("k\x00"), Second: []byte("v")}},
 				Configuration: []payload.Pair{{Name: "hbase.x", Value: "y", Unknown: nil}},
-				Tables: []payload.TableFamilies{{payload.TableName{Namespace: "default", Qualifier: "t1"},
-					[]string{"cf1", "cf2"}}, {payload.TableName{Namespace: "ns", Qualifier: "t2"}, nil}},
+				Tables: []payload.TableFamilies{
+					{Table: payload.TableName{Namespace: "default", Qualifier: "t1"}, Families: []string{"cf1", "cf2"}},
+					{Table: payload.TableName{Namespace: "ns", Qualifier: "t2"}},
+				},
 				Namespaces: []string{"ns3"}, Bandwidth: 1048576, ReplicateAll: &no,
-				ExcludeTables: []payload.TableFamilies{{payload.TableName{Namespace: "ns4", Qualifier: "t4"},
-					[]string{"f"}}},
+				ExcludeTables: []payload.TableFamilies{
+					{Table: payload.TableName{Namespace: "ns4", Qualifier: "t4"}, Families: []string{"f"}},
+				},
 				ExcludeNamespaces: []string{"ns5"}, Serial: true, RemoteWALDir: "hdfs://x/y",
 			},
 			"peer full to zk1,zk2:2181:/hbase by org.example.Endpoint, tables t1:cf1, cf2, ns:t2, namespaces ns3," +

@@ -44,10 +44,12 @@ func peer(p *pb.ReplicationPeer) payload.PeerConfig {
 	return x
 }
 
-func bytesPair(p *pb.BytesBytesPair) payload.BytesPair { return payload.BytesPair{p.First, p.Second} }
+func bytesPair(p *pb.BytesBytesPair) payload.BytesPair {
+	return payload.BytesPair{First: p.First, Second: p.Second}
+}
 
 func tableFamilies(p *pb.TableCF) payload.TableFamilies {
-	return payload.TableFamilies{tableName(p.TableName), codec.Each(p.Families, text)}
+	return payload.TableFamilies{Table: tableName(p.TableName), Families: codec.Each(p.Families, text)}
 }
 
 // ReplicationState is the protobuf message in replication/peers/*/peer-state, in HBase 1.x to 3.x

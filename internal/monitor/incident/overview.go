@@ -120,7 +120,7 @@ func (f *Facts) verdicts(outages []*outage) (all []apitypes.Period) {
 	var recorded []apitypes.Period
 	for n, p := range f.Verdicts {
 		if n > 0 && !f.Verdicts[n-1].Until.IsZero() {
-			recorded = append(recorded, apitypes.Period{f.Verdicts[n-1].Until, p.From, unchecked})
+			recorded = append(recorded, apitypes.Period{From: f.Verdicts[n-1].Until, Until: p.From, State: unchecked})
 		}
 		if p.State != unchecked {
 			recorded = append(recorded, p)
@@ -146,7 +146,7 @@ func findingPeriods(outages []*outage, severity doctor.Severity) (all []apitypes
 	for _, o := range outages {
 		for _, e := range o.events {
 			if e.finding() != nil && e.severity() == severity {
-				all = append(all, apitypes.Period{e.from, e.until, string(severity)})
+				all = append(all, apitypes.Period{From: e.from, Until: e.until, State: string(severity)})
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func periodAt(layers [][]apitypes.Period, from, until time.Time) apitypes.Period
 		case layer[0].From.After(from):
 			until = earlier(until, layer[0].From)
 		default:
-			return apitypes.Period{from, earlier(until, layer[0].Until), layer[0].State}
+			return apitypes.Period{From: from, Until: earlier(until, layer[0].Until), State: layer[0].State}
 		}
 	}
 	return apitypes.Period{from, until, unchecked}

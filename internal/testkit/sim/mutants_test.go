@@ -222,7 +222,7 @@ var stepMutants = map[string]func(rng *rand.Rand, server *memstore.Server){
 // TestMutants shows that the simulation finds bugs: each of these within a few
 // seeds.
 func TestMutants(t *testing.T) {
-	suite.In(t, suite.Sample, suite.Seeds)
+	suite.In(t, suite.Seeds)
 	const seeds = 300
 	find := func(name string, m func() Mutant) {
 		t.Run(name, func(t *testing.T) {

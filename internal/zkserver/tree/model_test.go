@@ -468,7 +468,6 @@ func (a attempt) deleteEphemerals(op tree.CloseSession, most int) (result tree.R
 	return result
 }
 
-
 func (a attempt) moveSession(op tree.MoveSession) (epoch int64, err error) {
 	s, ok := a.sessions[op.ID]
 	if !ok || s.Timeout == 0 {

@@ -79,7 +79,7 @@ func round(t *testing.T, o Options) *Result {
 // TestRobust runs rounds of random faults. If more than one round in twenty is invalid, the harness itself is at fault,
 // and the test fails.
 func TestRobust(t *testing.T) {
-	suite.In(t, suite.Robust, suite.Alone)
+	suite.In(t, suite.Robust)
 	peer.Release(t, peer.LastRelease)
 	rounds, invalid, began, sum := 0, 0, time.Now(), Result{}
 	for ; *flagFor > 0 && time.Since(began) < *flagFor || *flagFor == 0 && rounds < *flagRounds; rounds++ {

@@ -24,7 +24,7 @@ var (
 // TestRandomCopiesAndRestoresLeaveOneTree copies, restores, wipes and restarts members in a random order, while a
 // client writes through each member.
 func TestRandomCopiesAndRestoresLeaveOneTree(t *testing.T) {
-	suite.In(t, suite.Copies, suite.Sample)
+	suite.In(t, suite.Copies)
 	t.Parallel()
 	for s := *seed; s < *seed+*rounds; s++ {
 		t.Run(fmt.Sprint("seed ", s), func(t *testing.T) {

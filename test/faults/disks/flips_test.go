@@ -31,7 +31,7 @@ const roundsPerTemplate = 25
 // TestFlips damages one file of a stopped server, and starts the quorum. That server must either serve the right data,
 // or exit with advice for the operator. The other members must serve the right data.
 func TestFlips(t *testing.T) {
-	suite.In(t, suite.Flips, suite.Sample)
+	suite.In(t, suite.Flips)
 	worlds := []struct {
 		name   string
 		size   int

@@ -10,7 +10,7 @@ import (
 )
 
 func TestShiftClock(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	etcd, err := StartEtcd(context.Background(), EtcdOptions{Progress: func(line string) { t.Log(line) }})
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestEtcdKeepsDataOverKill(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	progress := func(line string) { t.Log(line) }
 	member, err := peer.StartEtcd(context.Background(), peer.EtcdOptions{Progress: progress})

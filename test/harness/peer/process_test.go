@@ -28,7 +28,7 @@ func shell(t *testing.T, script string) *Process {
 }
 
 func TestTerminateWaitsForTheOrderlyEnd(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	p := shell(t, `trap "echo bye; exit 0" TERM; echo up; while :; do sleep 0.01; done`)
 	if err := p.awaitReady(context.Background(), 10*time.Second, func() bool { return p.LogTail(1) == "up" }); err != nil {
@@ -43,7 +43,7 @@ func TestTerminateWaitsForTheOrderlyEnd(t *testing.T) {
 }
 
 func TestTerminateKillsWhoDoesNotListen(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	p := shell(t, `trap "" TERM; echo up; while :; do sleep 0.01; done`)
 	if err := p.awaitReady(context.Background(), 10*time.Second, func() bool { return p.LogTail(1) == "up" }); err != nil {
@@ -58,7 +58,7 @@ func TestTerminateKillsWhoDoesNotListen(t *testing.T) {
 }
 
 func TestDeathShowsTheAbort(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	p := shell(t, `echo before; echo ABORTING: a reason; seq 100; exit 3`)
 	if err := p.Wait(10 * time.Second); err == nil {
@@ -71,7 +71,7 @@ func TestDeathShowsTheAbort(t *testing.T) {
 }
 
 func TestAwaitReadyReportsAnEarlyEnd(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	p := shell(t, `echo cannot bind; exit 1`)
 	err := p.awaitReady(context.Background(), 10*time.Second, func() bool { return false })
@@ -81,7 +81,7 @@ func TestAwaitReadyReportsAnEarlyEnd(t *testing.T) {
 }
 
 func TestCachedFillsOnce(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Setenv("HQUORUM_CACHE", t.TempDir())
 	fills := make(chan string, 8)
 	dirs := make(chan string, 8)
@@ -108,7 +108,7 @@ func TestCachedFillsOnce(t *testing.T) {
 }
 
 func TestCachedForgetsAFailedFill(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Setenv("HQUORUM_CACHE", t.TempDir())
 	failure := errors.New("no network")
 	fill := func(string) error { return failure }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestSmallDiskFillsUpAndKeepsItsFiles(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	dir := filepath.Join(t.TempDir(), "data")
 	file := filepath.Join(dir, "sub", "file")
 	put := func(bytes int) error { return os.WriteFile(file, make([]byte, bytes), 0o600) }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestZooKeeperKeepsDataAndAddressOverKill(t *testing.T) {
-	suite.In(t, suite.Sample)
+	suite.In(t, suite.Compat)
 	t.Parallel()
 	server, err := peer.StartZooKeeper(context.Background(), peer.ZooKeeperOptions{TickTime: 200 * time.Millisecond, Progress: func(line string) { t.Log(line) }})
 	if err != nil {

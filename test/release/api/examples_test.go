@@ -65,12 +65,12 @@ func (w workspace) addExamples() {
 	}
 }
 
-// addSnippets adds the manual's blocks of Go, with loopback addresses in place of those that they name. A whole
-// program becomes a folder in snippets/. testdata/snippets.tmpl puts each other block into a test.
+// addSnippets adds the manual's blocks of Go, with the test's addresses and table in place of those that they name. A
+// whole program becomes a folder in snippets/. testdata/snippets.tmpl puts each other block into a test.
 func (w workspace) addSnippets(quorum string) {
 	w.Helper()
 	local := strings.NewReplacer(`"localhost:2181"`, `"`+quorum+`"`, `":2181"`, `"127.0.0.1:0"`,
-		`"zk1:2181,zk2:2181,zk3:2181"`, "address", `"zk1:2281"`, "address")
+		`"zk1:2181,zk2:2181,zk3:2181"`, "address", `"zk1:2281"`, "address", `"shop:items"`, `"orders"`)
 	blocks := map[string]string{} // by page and number, such as docs/go.md#1
 	for page, text := range releasedFiles(w.T, pages) {
 		for i, block := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(text, -1) {
