@@ -17,6 +17,7 @@ import (
 )
 
 func TestMistakesGetHints(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for line, want := range map[string]string{
 		"serve --endpoints a:2379":       "unknown flag: --endpoints; did you mean --etcd-endpoints?",
 		"serve --zkaddr :2181":           "did you mean --listen?",

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // wide returns text in UTF-16.
@@ -110,6 +112,7 @@ func TestLookupEnvStripsByteOrderMarkAndLineEnd(t *testing.T) {
 }
 
 func TestHugeFilesAreRefused(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	path := filepath.Join(t.TempDir(), "file")
 	for limit, read := range map[int]func(string) ([]byte, error){maxTextBytes: ReadFile, maxBinaryBytes: ReadBytes} {
 		if err := os.WriteFile(path, []byte(strings.Repeat("#", limit)), 0o600); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 )
 
 // The table holds what the facts ask for, and each rule says all there is to say.
@@ -243,6 +244,7 @@ func TestCheckSilence(t *testing.T) {
 }
 
 func TestLinksFormNoCycle(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	var follow func(path []string)
 	follow = func(path []string) {
 		last := path[len(path)-1]

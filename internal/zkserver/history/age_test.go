@@ -13,6 +13,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/record"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/internal/zk/datatree"
 	"github.com/hquorum/hquorum/internal/zk/persistence"
 	"github.com/hquorum/hquorum/internal/zkserver/history"
@@ -42,6 +43,7 @@ func (w *world) restart() {
 
 // The year-long log of an earlier release expires in parts, and costs no more than a young one.
 func TestUpgradeWithOneLongLog(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	for _, age := range []time.Duration{week, 100 * week} {
 		var young float64
 		inWorld(t, age, 1<<30, func(w *world) {
@@ -158,6 +160,7 @@ func TestShareFromLastTransactionOfSnapshot(t *testing.T) {
 
 // A report has what happened just before a new log. If it must leave something out, it reports that.
 func TestReportAcrossFullLogs(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	inWorld(t, week, 1<<30, func(w *world) {
 		fill := func(megabytes int) {
 			for range megabytes {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/internal/base/timeouts"
 	"github.com/hquorum/hquorum/internal/memberstatus"
+	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/shim/store"
 )
 
@@ -47,6 +48,7 @@ func allFacts() []Facts {
 // TestNoReachableStepBreaksARule takes every step from every state that can be reached. In package zkserver,
 // TestAdvertisedIsAdmitted checks that real clients get what the duties say.
 func TestNoReachableStepBreaksARule(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace)
 	reached, facts := []State{{}}, allFacts()
 	for i := 0; i < len(reached); i++ {
 		for name, e := range events {

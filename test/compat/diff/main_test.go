@@ -79,7 +79,7 @@ func stopPairsExcept(kind peer.QuorumKind) error {
 	return err
 }
 
-// onEachKind runs a subtest on each kind of quorum: on three members in make test, and on the others in CI.
+// onEachKind runs a subtest on each kind of quorum: on three members in make test, and on all kinds in CI.
 // HQUORUM_TEST_QUORUM replaces the members; with "zookeeper", the servers must always agree.
 func onEachKind(t *testing.T, test func(*testing.T, peer.QuorumKind)) {
 	on := func(kind peer.QuorumKind, suites ...suite.Name) {
@@ -92,7 +92,7 @@ func onEachKind(t *testing.T, test func(*testing.T, peer.QuorumKind)) {
 			test(t, kind)
 		})
 	}
-	on(peer.KindFromEnv(peer.KindCluster), suite.Quick, suite.LongRace, suite.Compare)
+	on(peer.KindFromEnv(peer.KindCluster), suite.Quick, suite.Sample, suite.LongRace, suite.Compare)
 	on(peer.KindHquorum, suite.Sample, suite.Compare)
 	on(peer.KindEtcd, suite.Sample, suite.Compare)
 }

@@ -85,7 +85,7 @@ func repeatCommand(t *testing.T, seed int64) string {
 
 // TestRandom runs seeded random programs, each in a subtree of its own, several at a time.
 func TestRandom(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample, suite.LongRace)
+	suite.In(t, suite.Compare, suite.Sample, suite.LongRace)
 	onEachKind(t, compareRandom)
 }
 
@@ -143,7 +143,7 @@ func compareRandom(t *testing.T, kind peer.QuorumKind) {
 
 // TestRandomRoot runs a twentieth as many operations in programs that also touch the root and /zookeeper, one at a time.
 func TestRandomRoot(t *testing.T) {
-	suite.In(t, suite.Quick, suite.Compare, suite.Sample)
+	suite.In(t, suite.Compare, suite.Sample)
 	onEachKind(t, compareRandomRoot)
 }
 

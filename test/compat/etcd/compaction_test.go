@@ -104,9 +104,6 @@ func TestDefaultEtcdDoesNotFillUp(t *testing.T) {
 func TestCompactionWaitsForHalfOfTheQuota(t *testing.T) {
 	suite.In(t, suite.Compat, suite.Sample)
 	onBothVersions(t, func(s *site) {
-		if s.pdVersion { // building that etcd takes a minute
-			suite.In(s, suite.Compat)
-		}
 		s.startSmallEtcd()
 		s.serve(s.etcd.Endpoint())
 		recent := s.fill(42, s.znodeWriter(2, 100<<10))
