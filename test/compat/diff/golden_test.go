@@ -41,6 +41,11 @@ func compareGolden(t *testing.T, kind peer.QuorumKind) {
 	if err != nil || len(files) < 40 {
 		t.Fatalf("%d golden files, %v; want at least 40", len(files), err)
 	}
+	// Other tests compare the stats of the two roots, so the oracle's root must have had children too.
+	if err := errors.Join(clearGolden(p.oracle.Addr()), replay(p.oracle.Addr(), filepath.Join(goldenDir, "create.txt")),
+		clearGolden(p.oracle.Addr())); err != nil {
+		t.Fatal(err)
+	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			if err := clearGolden(p.test.Addr()); err != nil {
