@@ -68,7 +68,7 @@ func TestEvaluateDerivesStateAndCausesFromTheEvidence(t *testing.T) {
 			lock | membership.DatabaseHangs},
 		"the same on a slow disk": {waits(2*s, 20*s, well), membership.Hung, lock | membership.DatabaseHangs},
 	} {
-		if got, want := Evaluate(c.Evidence), (membership.Condition{c.state, c.causes}); got != want {
+		if got, want := Evaluate(c.Evidence), (membership.Condition{State: c.state, Causes: c.causes}); got != want {
 			t.Errorf("%s: got %+b; want %+b", name, got, want)
 		}
 	}

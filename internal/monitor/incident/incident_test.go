@@ -128,7 +128,10 @@ func TestEndedProblemsOfTheQuorum(t *testing.T) {
 
 func TestVerdictsAreKnownOnlyFromEvidence(t *testing.T) {
 	f := quietFacts(t)
-	f.Verdicts = []apitypes.Period{{minute(30), minute(40), "healthy"}, {minute(50), minute(700), "healthy"}}
+	f.Verdicts = []apitypes.Period{
+		{From: minute(30), Until: minute(40), State: "healthy"},
+		{From: minute(50), Until: minute(700), State: "healthy"},
+	}
 	f.Problems = []Problem{problem("R13", doctor.Warning, -5, 20), problem("M2", doctor.Critical, 5, 10)}
 	f.Problems = append(f.Problems, problem("A5", doctor.Critical, 40, 50)) // nobody watched
 	var got string

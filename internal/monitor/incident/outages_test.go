@@ -39,7 +39,8 @@ func TestHeadingsSayWhatHappened(t *testing.T) {
 func TestOverviewSumsUpOutagesAndWatchedTime(t *testing.T) {
 	f := quietFacts(t)
 	f.To, f.Verdicts = minute(60), []apitypes.Period{
-		{minute(-9), minute(7), "healthy"}, {minute(50), minute(99), unchecked},
+		{From: minute(-9), Until: minute(7), State: "healthy"},
+		{From: minute(50), Until: minute(99), State: unchecked},
 	}
 	f.Problems = []Problem{
 		problem("A5", doctor.Critical, -5, 1), problem("M2", doctor.Critical, 52, 54),

@@ -170,5 +170,5 @@ func periodAt(layers [][]apitypes.Period, from, until time.Time) apitypes.Period
 			return apitypes.Period{From: from, Until: earlier(until, layer[0].Until), State: layer[0].State}
 		}
 	}
-	return apitypes.Period{from, until, unchecked}
+	return apitypes.Period{From: from, Until: until, State: unchecked}
 }
