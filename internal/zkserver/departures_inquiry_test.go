@@ -39,6 +39,7 @@ func withDeparture(t *testing.T, cfg Config) (*Server, *conntest.Client) {
 	mustCreate(c, "/hbase", 0)
 	mustCreate(c, "/hbase/rs", 0)
 	comeAndGo(c, "/hbase/rs/x")
+	synctest.Wait() // the reply leaves before Zxid shows the write
 	return s, c
 }
 

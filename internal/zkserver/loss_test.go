@@ -245,8 +245,8 @@ func TestSkippedZxidEndsOnlyItsSession(t *testing.T) {
 				innocent := comeback(bystander, mustCreate(bystander, "/bystander", znode.ModeEphemeral).Czxid)
 				copyTo(t, original, backup)
 				late := client(t, s)
-				outdated := comeback(holder, mustCreate(holder, "/lock", znode.ModeEphemeral).Czxid)
-				unknown := comeback(late, s.Zxid())
+				locked := mustCreate(holder, "/lock", znode.ModeEphemeral).Czxid
+				outdated, unknown := comeback(holder, locked), comeback(late, locked)
 				s.Close()
 
 				for range 2 { // the gap outlasts the server that has made it, and later gaps

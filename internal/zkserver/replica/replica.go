@@ -136,7 +136,8 @@ func (r *Replica) Seen() store.Revision { return store.Revision(r.seenRev.Load()
 // MarkSeen records that the store's Watch has delivered every change up to rev.
 func (r *Replica) MarkSeen(rev store.Revision) { r.seenRev.Store(int64(rev)) }
 
-// Zxid returns the last zxid. It does not lock.
+// Zxid returns the last zxid. It does not lock, so it changes only after the replies and events of a record have been
+// queued.
 func (r *Replica) Zxid() znode.Zxid { return znode.Zxid(r.zxid.Load()) }
 
 // publish copies the view's position to the fields that lock-free methods read.
