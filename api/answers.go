@@ -1,6 +1,8 @@
 package api
 
 import (
+	"time"
+
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/doctor"
@@ -68,9 +70,22 @@ type Backups struct {
 	Hidden   bool                 `json:"hidden,omitempty" doc:"ACLs hide the list"`
 }
 
+// RegionServers is the answer to …/regionservers.
+type RegionServers struct {
+	List[hbasemodel.RegionServer]
+	Reported
+}
+
+// Reported describes the figures in an answer that the region servers have reported to the master.
+type Reported struct {
+	ReportedAt time.Time              `json:"reportedAt,omitzero" doc:"when the master was asked for the load"`
+	Busiest    *hbasemodel.RegionLoad `json:"busiestRegion,omitempty" doc:"the cluster's, by requests per second"`
+}
+
 // Tables is the answer to …/tables.
 type Tables struct {
 	List[hbasemodel.Table]
+	Reported
 	Source hbasemodel.TableSource `json:"source" enum:"truth,mirror,none" doc:"the role of these states: HBase 1.x relies on them, 2.x only mirrors them"`
 }
 
@@ -78,6 +93,7 @@ type Tables struct {
 type Replication struct {
 	State hbasemodel.State `json:"state"`
 	*hbasemodel.Replication
+	PeerStatus []hbasemodel.PeerStatus `json:"peerStatus" doc:"whether each peer keeps up"`
 }
 
 // Switches is the answer to …/switches.

@@ -77,6 +77,7 @@ var schemaNames = map[reflect.Type]string{
 	reflect.TypeFor[apitypes.Members]():        "LookoutMembers",
 	reflect.TypeFor[apitypes.Other]():          "LookoutOther",
 	reflect.TypeFor[apitypes.DescribedEvent](): "Happening",
+	reflect.TypeFor[RegionServers]():           "ListRegionServer",
 	reflect.TypeFor[apitypes.Outage]():         "Episode",
 }
 
@@ -98,11 +99,15 @@ func schemaName(t reflect.Type, hint string) string {
 	return name
 }
 
+// operationIDs turns the path of an operation into its ID.
+var operationIDs = strings.NewReplacer(
+	clusterPath, "cluster", "/v1/", "", "/{table}", "-of", "/{server}", "-of", "/", "-", ".", "-")
+
 // operation is a GET.
 func operation(path, tag, summary string) huma.Operation {
 	return huma.Operation{
-		OperationID: strings.NewReplacer(clusterPath, "cluster", "/v1/", "", "/{table}", "-of", "/", "-", ".", "-").Replace(path),
-		Method:      http.MethodGet, Path: path, Summary: summary, Tags: []string{tag},
+		OperationID: operationIDs.Replace(path), Method: http.MethodGet, Path: path, Summary: summary,
+		Tags: []string{tag},
 	}
 }
 

@@ -45,6 +45,8 @@ type ClusterStatus struct {
 	RegionsCounted   time.Time `json:"regionsCounted,omitzero" doc:"when the verdict's regions were counted"`
 	ProceduresListed time.Time `json:"proceduresListed,omitzero" doc:"when the master listed the procedures"`
 
+	PeerStatus []hbasemodel.PeerStatus `json:"peerStatus,omitempty" doc:"whether each replication peer keeps up"`
+
 	Absent []string `json:"absent,omitempty" doc:"servers that have left, and are neither back, replaced nor cleared"`
 
 	ConfirmedAgoMs int64 `json:"confirmedAgoMs,omitempty" doc:"age of the oldest answer; missing if a server gave none"`
@@ -97,6 +99,10 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 	if err != nil {
 		return nil, err
 	}
+	peers, err := s.l.Peers(parent)
+	if err != nil {
+		return nil, err
+	}
 	dead := full(now.Departures.Rows)
 	losses := incident.Losses(now, dead, sessions)
 	c := &ClusterStatus{
@@ -118,7 +124,7 @@ func (s *service) clusterStatus(parent string, sessions []*hbasemodel.Session) (
 	for name, trouble := range serverstate.MasterTroubles(now, sessions) {
 		c.MasterTroubles[name] = string(trouble)
 	}
-	c.Procedures = now.MasterProcedures()
+	c.Procedures, c.PeerStatus = now.MasterProcedures(), peers
 	if c.Procedures != nil {
 		c.ProceduresListed = now.Probes.Master.At
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/web/params"
 )
@@ -49,9 +51,15 @@ func (s *service) views(api huma.API) {
 	rows(s, api, "/groups", "Groups of region servers", (*hbasemodel.Model).Groups)
 	rows(s, api, "/transitions", "Regions in transition, HBase 1.x", (*hbasemodel.Model).Transitions)
 	rows(s, api, "/table-locks", "Locks of tables, HBase 1.x", (*hbasemodel.Model).TableLocks)
-	plain(s, api, "/replication", "Peers, and the queues of WALs that wait for them", (*hbasemodel.Model).Replication, func(v *hbasemodel.Replication) *Replication {
-		return &Replication{s.l.State(), v}
-	})
+	get(api, clusterPath+"/replication", tagCluster, "Peers, their lag, and the queues of WALs that wait for them",
+		func(_ context.Context, in *params.ClusterInput) (*Replication, error) {
+			v, err1 := s.l.Model().Replication(in.Parent())
+			peers, err2 := s.l.Peers(in.Parent())
+			if err1 != nil || err2 != nil {
+				return nil, s.unknown(in.Parent())
+			}
+			return &Replication{State: s.l.State(), Replication: v, PeerStatus: peers}, nil
+		})
 	plain(s, api, "/replication/orphans", "Queues of peers that do not exist: nothing ships them, and their WALs stay", (*hbasemodel.Model).Replication, func(v *hbasemodel.Replication) *List[hbasemodel.Queue] {
 		orphans := v.Queues
 		orphans.Rows = v.Orphans()
@@ -96,6 +104,20 @@ type someServers struct {
 	Draining string `query:"draining" enum:"true,false" doc:"only those that drain, or that do not"`
 }
 
+// serverRegions asks for the regions of a server.
+type serverRegions struct {
+	params.ClusterInput
+	params.LimitInput
+	Server string `path:"server" maxLength:"1024" doc:"the server's full name" example:"rs1,16020,1772359200000"`
+}
+
+// reports returns the current reports of a cluster's region servers. They are empty if there are none.
+func (s *service) reports(parent string) (*hbasemodel.Reports, Reported) {
+	probes, _ := s.l.Model().Probes(parent) // nil if the cluster has just been removed
+	r := cmp.Or(probes.CurrentReports(s.l.Now()), &hbasemodel.Reports{})
+	return r, Reported{ReportedAt: r.At, Busiest: r.Busiest}
+}
+
 // someDead asks for those that left.
 type someDead struct {
 	params.ClusterInput
@@ -105,8 +127,8 @@ type someDead struct {
 }
 
 func (s *service) servers(api huma.API) {
-	view(s, api, "/regionservers", "The live region servers", (*hbasemodel.Model).RegionServers,
-		func(in *someServers, v *hbasemodel.View[hbasemodel.RegionServer]) *List[hbasemodel.RegionServer] {
+	view(s, api, "/regionservers", "The live region servers, and their load", (*hbasemodel.Model).RegionServers,
+		func(in *someServers, v *hbasemodel.View[hbasemodel.RegionServer]) *RegionServers {
 			l := list(s.l.State(), v)
 			var fits func(*hbasemodel.RegionServer) bool
 			if in.Draining != "" {
@@ -115,11 +137,29 @@ func (s *service) servers(api huma.API) {
 			only(l, in.PageInput, func(r *hbasemodel.RegionServer) string { return r.Name }, fits)
 			probes, _ := s.l.Model().Probes(in.Parent()) // nil if the cluster has just been removed
 			census := probes.CurrentCensus(s.l.Now())
+			reports, reported := s.reports(in.Parent())
 			l.Rows = slices.Clone(l.Rows)
 			for i, r := range l.Rows {
-				l.Rows[i] = r.Counted(census)
+				l.Rows[i] = new(*r.Counted(census))
+				if load, known := reports.Servers[r.Server.String()]; known {
+					l.Rows[i].Load = &load
+				}
 			}
-			return l
+			return &RegionServers{*l, reported}
+		})
+	get(api, clusterPath+"/regionservers/{server}/regions", tagCluster, "The regions of a server, the busiest first",
+		func(ctx context.Context, in *serverRegions) (*List[hbasemodel.RegionLoad], error) {
+			server, err := payload.ParseServerName(in.Server)
+			if err != nil {
+				return nil, huma.Error400BadRequest("give the server's full name, as in …/regionservers: " + err.Error())
+			}
+			v, err := s.l.RegionLoads(ctx, in.Parent(), server.String())
+			if err != nil {
+				return nil, s.unknown(in.Parent())
+			}
+			l := list(s.l.State(), v)
+			cut(l, in.LimitInput)
+			return l, nil
 		})
 	get(api, clusterPath+"/dead", tagCluster, "Which servers left and why, the latest first",
 		func(ctx context.Context, in *someDead) (*List[hbasemodel.Leaver], error) {
@@ -163,7 +203,7 @@ type someTables struct {
 }
 
 func (s *service) tables(api huma.API) {
-	view(s, api, "/tables", "Tables and their states", (*hbasemodel.Model).Tables,
+	view(s, api, "/tables", "Tables, their states and their load", (*hbasemodel.Model).Tables,
 		func(in *someTables, v *hbasemodel.Tables) *Tables {
 			t := &Tables{List: *list(s.l.State(), &v.View), Source: v.Source}
 			var fits func(*hbasemodel.Table) bool
@@ -171,6 +211,14 @@ func (s *service) tables(api huma.API) {
 				fits = func(r *hbasemodel.Table) bool { return r.Origin.Problem == "" && r.State.String() == in.State }
 			}
 			only(&t.List, in.PageInput, func(r *hbasemodel.Table) string { return r.Name }, fits)
+			reports, reported := s.reports(in.Parent())
+			t.Rows, t.Reported = slices.Clone(t.Rows), reported
+			for i, r := range t.Rows {
+				if load, known := reports.Tables[r.Name]; known {
+					t.Rows[i] = new(*r)
+					t.Rows[i].Load = &load
+				}
+			}
 			return t
 		})
 }

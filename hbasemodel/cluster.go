@@ -124,6 +124,7 @@ func (c *cluster) set(rel string, n *node) (old *node) {
 	switch {
 	case n != nil:
 		n.keepSince(old)
+		c.dateClaimedWAL(n, old)
 		n.concealed = n.closed || len(c.closed) > 0 && anyOnPath(above(rel), c.isClosed)
 	case old == nil:
 		return nil

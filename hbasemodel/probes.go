@@ -34,8 +34,10 @@ type Probes struct {
 	FaultsOmitted string        `json:"faultsOmitted,omitempty"`
 	// LeftAlone has the tables that the checks do not read, each with the reason.
 	LeftAlone map[string]string `json:"leftAlone,omitempty"`
-	// Requests has the requests per second that each region server has reported to the master, by its full name.
-	Requests map[string]int `json:"requests,omitempty"`
+	// Uncounted means that hquorum may not read the region servers' counters.
+	Uncounted bool `json:"uncounted,omitempty"`
+	// Reports is nil unless the active master answers, and has passed on the region servers' reports.
+	Reports *Reports `json:"reports,omitempty"`
 }
 
 // MasterState says whether an active master serves.

@@ -266,8 +266,13 @@ func (p *Probes) withoutNames() *Probes {
 	names := aliases{}
 	shown := &Probes{
 		Failures: p.Failures, Strays: names.regions(p.Strays), Unread: p.Unread, Hung: p.Hung,
-		HungUnknown: p.HungUnknown, FaultsOmitted: textfmt.Withhold(p.FaultsOmitted), Requests: p.Requests,
-		Answered: p.Answered,
+		HungUnknown: p.HungUnknown, FaultsOmitted: textfmt.Withhold(p.FaultsOmitted), Answered: p.Answered,
+		Uncounted: p.Uncounted,
+	}
+	if r := p.Reports; r != nil {
+		shown.Reports = &Reports{
+			At: r.At, Expires: r.Expires, Servers: r.Servers, Unconfirmed: textfmt.Withhold(r.Unconfirmed),
+		}
 	}
 	if m := p.Master; m != nil {
 		shown.Master = &MasterProbe{

@@ -30,6 +30,8 @@ type RegionServer struct {
 	Origin      Origin `json:"origin"`
 	// Regions counts its open regions. Only Counted sets it.
 	Regions *int `json:"regions,omitempty" doc:"its open regions; missing if they were not counted"`
+	// Load is set only in the answers of package api.
+	Load *Load `json:"load,omitempty" doc:"as the server has reported it to the master; missing if that is not known"`
 }
 
 // Counted returns a copy of the server with its Regions. If there is no census, or the server is younger than it,

@@ -137,6 +137,10 @@ type Queue struct {
 	Origin Origin `json:"origin"`
 	// Unlisted counts later WALs that are left out, because the cluster has more than 20,000 znodes.
 	Unlisted int `json:"unlisted,omitempty" doc:"later WALs that are left out, in a cluster with over 20,000 znodes"`
+	// Closed counts the WALs that are no longer written to. WaitingSince is when the oldest of them was closed, if that
+	// is known.
+	Closed       int       `json:"closed" doc:"WALs that are no longer written to"`
+	WaitingSince time.Time `json:"waitingSince,omitzero" doc:"when the oldest of those was closed, if that is known"`
 	// Backlog is set instead of WALs and Origin for a queue of the Inventory.
 	Backlog *Backlog `json:"backlog,omitempty"`
 }
@@ -155,14 +159,32 @@ func (q *Queue) Size() int {
 	return len(q.WALs) + q.Unlisted
 }
 
+// countClosed sets Closed and WaitingSince. With MultiWAL, each group has an open WAL.
+func (q *Queue) countClosed() {
+	if q.Closed = q.Size(); len(q.RecoveredFrom) > 0 || !q.OwnerLives {
+		return
+	}
+	groups := map[string]bool{}
+	for _, w := range q.WALs {
+		name, _ := znodes.ParseWAL(w.Name) // names that do not parse share a group
+		if groups[name.Group] && q.WaitingSince.IsZero() {
+			q.WaitingSince = w.Origin.Ctime
+		}
+		groups[name.Group] = true
+	}
+	q.Closed -= len(groups)
+}
+
 // WAL is a write-ahead log in a queue.
 type WAL struct {
 	Name string `json:"name"`
 	// Created is when it was opened, the zero time where the name does not say.
 	Created time.Time `json:"created,omitzero"`
-	// Position is how many bytes of it were shipped, at Origin.Mtime.
-	Position int64  `json:"position"`
-	Origin   Origin `json:"origin"`
+	// Position is how many bytes of it were shipped, and Shipped is when. That is zero if nothing was shipped, or if
+	// the queue was claimed since then, and the model has not seen the claim.
+	Position int64     `json:"position"`
+	Shipped  time.Time `json:"shipped,omitzero" doc:"when position was reached; missing if that is not known"`
+	Origin   Origin    `json:"origin"`
 }
 
 func (c *cluster) queue(n *node) *Queue {
@@ -184,11 +206,31 @@ func (c *cluster) queue(n *node) *Queue {
 	slices.SortFunc(q.WALs, func(a, b WAL) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 	})
+	q.countClosed()
 	return q
+}
+
+// dateClaimedWAL gives the znode of a WAL that a claim has created the time of the original, which the claim is about
+// to delete. old is the znode that n replaces, or nil.
+func (c *cluster) dateClaimedWAL(n, old *node) {
+	if n.kind != znodes.KindQueueWAL || n.origin.Version > 0 || c.whole != nil {
+		return
+	}
+	queue := base(above(n.rel))
+	id, _ := znodes.ParseQueue(queue) // a name that does not parse has no dead servers
+	if len(id.Dead) == 0 {
+		return
+	}
+	from := id.Dead[len(id.Dead)-1].String()
+	original := c.nodes["replication/rs/"+from+"/"+strings.TrimSuffix(queue, "-"+from)+"/"+n.name]
+	n.since = cmp.Or(old, original, &node{}).since
 }
 
 func walOf(n *node) WAL {
 	w := WAL{Name: n.name, Position: as[znodes.Position](n).Position, Origin: n.origin}
+	if w.Position > 0 {
+		w.Shipped = n.since
+	}
 	name, err := znodes.ParseWAL(n.name)
 	switch {
 	case err == nil:

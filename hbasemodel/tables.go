@@ -36,6 +36,8 @@ type Table struct {
 	// Since is when the state changed last, as far as that is known.
 	Since  time.Time `json:"since,omitzero"`
 	Origin Origin    `json:"origin"`
+	// Load is set only in the answers of package api.
+	Load *Load `json:"load,omitempty" doc:"of its open regions; missing if that is not known"`
 }
 
 func (c *cluster) table(n *node) *Table {

@@ -122,6 +122,8 @@ type Anomaly struct {
 	// that finding.
 	Cause        string `json:"cause,omitempty" doc:"the rule of the problem that explains this one"`
 	CauseSubject string `json:"causeSubject,omitempty" doc:"the subject of that problem"`
+	// CauseCluster is the parent znode of another cluster of the quorum, if a critical finding there explains this one.
+	CauseCluster string `json:"causeCluster,omitempty" doc:"another cluster whose critical problem explains this one"`
 	// Unmatched are the entries of the silence for this rule that match nothing now.
 	Unmatched []string `json:"unmatched,omitempty" doc:"entries of --silence for this rule that match nothing now"`
 	// Znodes are the paths of the znodes that are the evidence.

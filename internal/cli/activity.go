@@ -7,7 +7,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 )
 
-func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) {
+func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) []section {
 	t := newTable("KIND", "NAME", "TABLE", "BEGAN", "JOINED", "DONE", "STATE", "PROBLEM")
 	for _, r := range v.Rows {
 		state := cell{text: "running"}
@@ -17,11 +17,11 @@ func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) {
 		t.row(r.Kind, r.Name, r.Table, p.ago(r.Since), len(r.Acquired),
 			fmt.Sprintf("%d of %d", len(r.Reached), len(r.Acquired)), state, problemCell(r.Origin))
 	}
-	p.rows(t, v.Keeping)
+	return []section{listSection("", t, v.Keeping)}
 }
 
-func showSwitches(p *page, s *api.Switches) {
-	t := newTable("SWITCH", "STATE", "WHY", "SET", "BY", "PROBLEM")
+func showSwitches(p *page, s *api.Switches) []section {
+	t := newTable("SWITCH", "STATE", "WHY", "SET", "BY", "PROBLEM").withMinor("BY")
 	for _, r := range s.Rows {
 		is := cell{"on", green}
 		switch {
@@ -40,5 +40,5 @@ func showSwitches(p *page, s *api.Switches) {
 		}
 		t.row(r.Name, is, r.Keeping.Reason, p.ago(r.Origin.Mtime), r.Origin.Writer, problemCell(*r.Origin))
 	}
-	p.print(t, "")
+	return []section{{table: t}}
 }

@@ -22,7 +22,7 @@ func checkCommand() *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Verify the stored data of a server, running or stopped",
+		Short: "Check the stored data for damage, whether or not a server runs",
 		Long: `Reads all stored data, verifies its checksums, and builds the tree from it. It repairs nothing.
 
 What is checked:
@@ -104,7 +104,7 @@ func checkBackendCommand() *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use:   "check-backend",
-		Short: "Check whether serve would start on this etcd, PD or disk",
+		Short: "Check an etcd, a PD or a disk before a server first uses it",
 		Long: `Checks whether serve could keep its data here. Give it serve's flags, environment or --config. It
 changes nothing. For an external etcd or PD it shows the version, the limits and your permissions.
 For an embedded etcd it measures the disk, or asks the server that runs there.

@@ -37,15 +37,24 @@ type environment struct {
 
 // The groups of commands in --help.
 const (
+	groupDaily       = "daily"
 	groupInspect     = "look"
 	groupParticipate = "take"
 	groupZK          = "zk"
+	groupServe       = "serve"
+	groupBackup      = "backup"
+	groupMove        = "move"
 )
 
+// groups are in the order of --help.
 var groups = []*cobra.Group{
-	{ID: groupInspect, Title: "Inspecting HBase and the quorum:"},
+	{ID: groupDaily, Title: "Every day:"},
+	{ID: groupInspect, Title: "More about HBase:"},
+	{ID: groupZK, Title: "The quorum, its znodes and its clients:"},
+	{ID: groupServe, Title: "Running a server:"},
+	{ID: groupBackup, Title: "Backups:"},
+	{ID: groupMove, Title: "Moving from ZooKeeper, and back:"},
 	{ID: groupParticipate, Title: "Taking part in a cluster:"},
-	{ID: groupZK, Title: "ZooKeeper's own commands:"},
 }
 
 // job is the state of one run of a command: its options, its API client and its outputs.
@@ -67,6 +76,7 @@ func (e environment) apiCommand(cmd *cobra.Command, o *options, run func(context
 	if o.probeTargets = serversToProbe(cmd.Name()); o.probeTargets != nil {
 		o.hbase = &HBaseCredentials{}
 	}
+	o.readings = reportReadings[cmd.Name()]
 	o.needsQueues = o.givesVerdict || needsQueues(cmd.Name())
 	o.registerAPI(cmd.Flags())
 	_ = cmd.RegisterFlagCompletionFunc("cluster", e.completeClusters(o)) // fails only for an unknown flag
@@ -106,10 +116,7 @@ func (e environment) command(cmd *cobra.Command, o *options, run func(context.Co
 		o.printWarnings(errOut)
 		ctx, stop := server.NotifyWorking(cmd.Context())
 		defer stop()
-		j := &job{
-			options: o, env: e, errOut: errOut, events: out, flags: cmd.Flags(),
-			page: page{w: out, now: e.now().In(e.zone), zone: e.zone, colour: Colours(out, e.lookup)},
-		}
+		j := &job{options: o, env: e, errOut: errOut, events: out, flags: cmd.Flags(), page: e.newPage(out)}
 		if o.longRunning {
 			server.IgnoreSIGPIPE()
 			second, forget := server.NotifySecond()
@@ -225,31 +232,18 @@ func (p *page) describeOutage(s hbasemodel.State) (who, how string) {
 	return "quorum", "unreachable for " + p.lasted(s.Since)
 }
 
-// viewCommand sets up a command that prints the API's response for one path, which is relative to the cluster.
-func viewCommand[T any](e environment, cmd *cobra.Command, path string, show func(*page, *T)) *cobra.Command {
-	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error {
-		return printClusterResource(ctx, j, path, nil, show)
-	})
-}
-
-// printClusterResource prints the response for a path that is relative to the cluster.
-func printClusterResource[T any](
-	ctx context.Context, j *job, path string, query url.Values, show func(*page, *T),
-) error {
-	cluster, err := j.selectedCluster(ctx)
-	if err != nil {
-		return err
-	}
-	return printResource(ctx, j, clusterPath(cluster, path), query, show)
-}
-
-// printResource prints the response for a path that is relative to /v1. If the response is empty because the quorum
-// does not have that information, the command fails with the reason. JSON and YAML are printed even then.
+// printResource prints the response for a path that is relative to /v1, as printAvailable does.
 func printResource[T any](ctx context.Context, j *job, path string, query url.Values, show func(*page, *T)) error {
 	body, err := j.get(ctx, path, query)
 	if err != nil {
 		return err
 	}
+	return printAvailable(j, body, show)
+}
+
+// printAvailable prints a response. If it is empty because the quorum does not have that information, the command fails
+// with the reason. JSON and YAML are printed even then.
+func printAvailable[T any](j *job, body []byte, show func(*page, *T)) (err error) {
 	unavailable := unavailableError(body)
 	if unavailable == nil || j.output != asTable {
 		_, err = printResponse(j, body, show)
@@ -368,20 +362,26 @@ func (j *job) selectedClusters(ctx context.Context) ([]string, error) {
 		j.source, j.cluster, strings.Join(all, ", "))
 }
 
-// selectedCluster returns the cluster of --cluster, or the only cluster. If exactly one cluster is a direct child of /,
-// it is preferred to deeper ones.
-func (j *job) selectedCluster(ctx context.Context) (string, error) {
+// listedClusters is like selectedClusters. But if exactly one cluster is a direct child of /, it leaves out the deeper
+// ones.
+func (j *job) listedClusters(ctx context.Context) ([]string, error) {
 	some, err := j.selectedClusters(ctx)
+	deep := func(parent string) bool { return strings.Count(parent, "/") > 1 }
+	if top := slices.DeleteFunc(slices.Clone(some), deep); len(top) == 1 {
+		return top, nil
+	}
+	return some, err
+}
+
+// selectedCluster returns the cluster of --cluster, or else the only one that listedClusters returns.
+func (j *job) selectedCluster(ctx context.Context) (string, error) {
+	some, err := j.listedClusters(ctx)
 	if err != nil {
 		return "", err
 	}
-	deep := func(parent string) bool { return strings.Count(parent, "/") > 1 }
-	if top := slices.DeleteFunc(slices.Clone(some), deep); len(top) == 1 {
-		return top[0], nil
-	}
 	if len(some) > 1 {
-		return "", fmt.Errorf("%s has several HBase clusters: choose one with --cluster: %s",
-			j.source, strings.Join(some, ", "))
+		return "", fmt.Errorf("%s has several HBase clusters: choose one with --cluster or %s: %s",
+			j.source, clusterVariable, strings.Join(some, ", "))
 	}
 	return some[0], nil
 }

@@ -1,81 +1,80 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
+// commands returns the commands that ask a quorum, in the order of --help.
 func (e environment) commands() []*cobra.Command {
-	all := []*cobra.Command{
-		statusCommand(e),
-		quorumCommand(e),
-		viewCommand(e, &cobra.Command{
+	return slices.Concat(
+		inGroup(groupDaily, statusCommand(e), doctorCommand(e), incidentCommand(e), serversCommand(e)),
+		inGroup(groupInspect, e.hbaseCommands()...),
+		inGroup(groupZK, quorumCommand(e), sessionsCommand(e), watchesCommand(e), treeCommand(e), znodeCommand(e),
+			historyCommand(e), diffCommand(e), othersCommand(e), zkdumpCommand(e), zkCommand(e)),
+		inGroup(groupParticipate, electCommand(e)),
+	)
+}
+
+func (e environment) hbaseCommands() []*cobra.Command {
+	return []*cobra.Command{
+		listCommand(e, &cobra.Command{
+			Use: "tables", Short: "The tables with their states, regions, sizes and requests",
+			Long: `Shows each table's state, its open regions, their size, and the rows that they read and write per
+second. It also names the busiest region.`,
+			Example: `  hquorum tables
+  hquorum tables -o json | jq -r '.rows[] | select(.state != "ENABLED") | .name'`,
+		}, "/tables", showTables),
+		replicationCommand(e),
+		listCommand(e, &cobra.Command{
 			Use: "masters", Short: "The active master, its backups, and earlier masters",
 			Example: `  hquorum masters
   hquorum masters -o json | jq -r .active.server`,
 		}, "/master", showMasters),
-		electCommand(e),
-		serversCommand(e),
-		viewCommand(e, &cobra.Command{
+		listCommand(e, &cobra.Command{
 			Use: "meta", Short: "The servers of hbase:meta and its replicas",
 			Example: `  hquorum meta
   hquorum meta -o json | jq -r '.rows[0].server'`,
 		}, "/meta", showMeta),
-		viewCommand(e, &cobra.Command{
-			Use: "tables", Short: "The tables and their states",
-			Example: `  hquorum tables
-  hquorum tables -o json | jq -r '.rows[] | select(.state != "ENABLED") | .name'`,
-		}, "/tables", showTables),
 		locateCommand(e),
 		schemaCommand(e),
-		viewCommand(e, &cobra.Command{
+		listCommand(e, &cobra.Command{
 			Use: "namespaces", Short: "The namespaces",
 			Example: `  hquorum namespaces`,
 		}, "/namespaces", showNamespaces),
-		replicationCommand(e),
-		viewCommand(e, &cobra.Command{
+		listCommand(e, &cobra.Command{
 			Use: "procedures", Short: "Snapshots, flushes and log rolls in progress",
 			Example: `  hquorum procedures`,
 		}, "/procedures", showProcedures),
-		viewCommand(e, &cobra.Command{
+		listCommand(e, &cobra.Command{
 			Use: "switches", Short: "Balancer, normalizer, split, merge: on or off",
 			Example: `  hquorum switches
   hquorum switches -o yaml`,
 		}, "/switches", showSwitches),
-		sessionsCommand(e),
-		watchesCommand(e),
-		othersCommand(e),
-		doctorCommand(e),
 		eventsCommand(e),
-		incidentCommand(e),
-		treeCommand(e),
-		znodeCommand(e),
-		historyCommand(e),
-		diffCommand(e),
-		zkdumpCommand(e),
-		zkCommand(e),
 	}
-	for _, c := range all {
-		c.GroupID = cmp.Or(c.GroupID, groupInspect)
-	}
-	return all
 }
 
 func serversCommand(e environment) *cobra.Command {
 	var dead bool
 	cmd := &cobra.Command{
-		Use: "rs", Short: "The live region servers; with --dead, which left and why",
-		Long: `Shows the live region servers. --dead shows masters and region servers that left, the latest
-first, and why:
+		Use: "rs [NAME]", Short: "Show the region servers and their load, or which left and why",
+		Args: cobra.MaximumNArgs(1),
+		Long: `Shows the live region servers with their regions, and the rows that they read and write per
+second. With the NAME of one, as host or host:port, it lists that server's regions, the busiest
+first.
+
+--dead shows masters and region servers that left, the latest first, and why:
   crashed          its process died, and hquorum noticed at once (JSON: expired, and crashed)
   session expired  it was silent for longer than its timeout (expired)
   exited           it closed its session or deleted its own znode (closed, withdrawn)
@@ -89,25 +88,35 @@ To see which servers left from a machine without an hquorum server, use --admin 
 
 Live servers have their full names (host,port,startcode), which hquorum rs drain takes.`,
 		Example: `  hquorum rs
+  hquorum rs rs7    # which of its regions is hot?
   hquorum rs --dead --admin http://127.0.0.1:8080
   hquorum rs --dead --since 03:00 --until 03:40 --admin http://127.0.0.1:8080
   hquorum rs -o json | jq '.rows | length'`,
 	}
 	cmd.Flags().BoolVar(&dead, "dead", false, "show the masters and region servers that left, and why")
 	o := &options{anyCluster: true, sinceDefault: "all that are known"}
-	cmd.PreRun = func(*cobra.Command, []string) { o.needsHistory = dead }
-	e.apiCommand(cmd, o, func(ctx context.Context, j *job, _ []string) error {
+	cmd.PreRun = func(_ *cobra.Command, args []string) {
+		o.needsHistory, o.readings = dead, 1+len(args)
+		if dead {
+			o.probeTargets = func(payload.ServerName, bool) bool { return false }
+		}
+	}
+	e.apiCommand(cmd, o, func(ctx context.Context, j *job, args []string) error {
 		query := url.Values{}
 		if err := j.addSince(query); err != nil {
 			return err
 		}
 		switch {
+		case dead && len(args) > 0:
+			return errors.New("NAME is for a live server: leave out either NAME or --dead")
 		case dead:
-			return printClusterResource(ctx, j, "/dead", query, showDead)
+			return printList(ctx, j, "/dead", query, showDead)
 		case j.since != "":
 			return errors.New("--since needs --dead: it shows which servers left from then on")
+		case len(args) > 0:
+			return j.printRegions(ctx, args[0])
 		}
-		return printClusterResource(ctx, j, "/regionservers", nil, showServers)
+		return printList(ctx, j, "/regionservers", nil, showServers)
 	})
 	cmd.AddCommand(registerCommand(e), drainCommand(e))
 	return cmd
@@ -116,17 +125,20 @@ Live servers have their full names (host,port,startcode), which hquorum rs drain
 func replicationCommand(e environment) *cobra.Command {
 	var orphans bool
 	cmd := &cobra.Command{
-		Use: "replication", Short: "The replication peers, and the WALs that wait for them",
+		Use: "replication", Short: "The replication peers, and how far each is behind",
+		Long: `Shows each peer's state, how far it is behind, and how many closed WALs wait for it. Then it lists
+the queues of the region servers.`,
 		Example: `  hquorum replication
   hquorum replication --orphans   # queues of peers that do not exist: their WALs are never deleted`,
 	}
 	cmd.Flags().BoolVar(&orphans, "orphans", false, "only queues of peers that do not exist")
 	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error {
 		if orphans {
-			return printClusterResource(ctx, j, "/replication/orphans", nil,
-				func(p *page, l *api.List[hbasemodel.Queue]) { showQueues(p, l.Rows, l.Keeping) })
+			return printList(ctx, j, "/replication/orphans", nil, func(p *page, l *api.List[hbasemodel.Queue]) []section {
+				return []section{queuesSection(p, "", l.Rows, l.Keeping)}
+			})
 		}
-		return printClusterResource(ctx, j, "/replication", nil, showReplication)
+		return printList(ctx, j, "/replication", nil, showReplication)
 	})
 }
 

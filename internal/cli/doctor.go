@@ -45,7 +45,7 @@ func (v ExitCode) Error() string { return fmt.Sprintf("exit code %d", int(v)) }
 func doctorCommand(e environment) *cobra.Command {
 	var rules, all bool
 	cmd := &cobra.Command{
-		Use: "doctor", Short: "Find problems, and what to do about them",
+		Use: "doctor", Short: "Explain each problem of HBase or the quorum, and what to do",
 		Long: `Lists problems, the worst first, with why each matters and what to do. Then it lists the problems
 that were resolved in the last 24 hours. Without --cluster it checks all HBase clusters.
 
@@ -65,15 +65,14 @@ Exit code: 0 no problems, or only notices; 1 the check failed; 2 warnings; 3 som
 		if !rules {
 			return check(cmd, args)
 		}
-		out := cmd.OutOrStdout()
-		j := &job{options: o, page: page{w: out, colour: Colours(out, e.lookup)}}
+		j := &job{options: o, page: e.newPage(cmd.OutOrStdout())}
 		return printResult(j, &api.Rules{Rows: doctor.AllRules()}, showRules)
 	}
 	return cmd
 }
 
 func showRules(p *page, list *api.Rules) {
-	t := newTable("RULE", "SEVERITY", "NAME", "WHEN")
+	t := newTable("RULE", "SEVERITY", "NAME", "WHEN").withMinor("SEVERITY")
 	for _, r := range list.Rows {
 		t.row(r.ID, severity(r.Severity), r.Name, r.When)
 	}
@@ -139,6 +138,7 @@ func runDoctor(ctx context.Context, j *job, all bool) error {
 		}
 		found.State, found.Examined = one.State, one.Examined
 	}
+	slices.SortStableFunc(found.Ended, func(a, b doctor.Ended) int { return b.Over.Compare(a.Over) })
 	slices.SortStableFunc(found.Rows, func(a, b doctor.Anomaly) int { return a.Severity.Rank() - b.Severity.Rank() })
 	var staleErr error
 	switch {
@@ -197,7 +197,7 @@ func showFinding(p *page, a report.Problem, all bool) {
 		where += ", for " + p.lasted(a.Since)
 	}
 	label, indent := p.paint(s)+"  "+p.paint(cell{Clean(a.Rule), bold})+"  ", len(s.text)+len(a.Rule)+4
-	for _, line := range wrap(Clean(report.Message(a.Anomaly)+" ("+where+")"), width-indent) {
+	for _, line := range wrap(Clean(report.Message(a.Anomaly)+" ("+where+")"), p.sentenceWidth()-indent) {
 		p.line("%s%s", label, line)
 		label = strings.Repeat(" ", indent)
 	}
@@ -223,7 +223,7 @@ func showBriefly(p *page, heading string, found []doctor.Anomaly, all bool) {
 		p.heading(heading)
 	}
 	for _, a := range found {
-		p.wrapped(Clean(a.Rule)+"  ", report.Message(a))
+		p.wrapped(Clean(a.Rule)+"  ", report.Message(a)+" ("+cmp.Or(a.Cluster, "the quorum")+")")
 		showInstances(p, a.Instances, all)
 	}
 }
@@ -253,7 +253,11 @@ func showFindings(p *page, found *doctorResult, stale, all bool) {
 	}
 	showBriefly(p, "Not a problem yet", found.Pending, all)
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
-		showSkippedTables(p, cluster, found.Verdicts[cluster].LeftAlone)
+		v := found.Verdicts[cluster]
+		showSkippedTables(p, cluster, v.LeftAlone)
+		if v.Omitted != "" {
+			p.note("Not checked in %s: %s", cluster, v.Omitted)
+		}
 	}
 	for _, g := range doctor.Gaps(found.NotExamined) {
 		p.note("Skipped %s: %s", g, g.Reason)
@@ -310,9 +314,9 @@ func showResolved(p *page, all []doctor.Ended) {
 		return
 	}
 	p.heading("Resolved in the last 24 hours")
-	t := newTable("SEVERITY", "RULE", "BEGAN", "RESOLVED", "PROBLEM")
+	t := newTable("SEVERITY", "RULE", "CLUSTER", "BEGAN", "RESOLVED", "PROBLEM").withMinor("BEGAN", "SEVERITY")
 	for _, e := range all {
-		t.row(severity(e.Severity), e.Rule, p.clock(e.Since), p.clock(e.Over), e.Message)
+		t.row(severity(e.Severity), e.Rule, cmp.Or(e.Cluster, "the quorum"), p.clock(e.Since), p.clock(e.Over), e.Message)
 	}
 	p.print(t, "")
 }
@@ -327,9 +331,6 @@ func severity(s doctor.Severity) cell {
 	}
 	return cell{text, faint}
 }
-
-// width is the maximum line length for sentences. Tables may be wider.
-const width = 100
 
 // wrapped prints an indented paragraph.
 func (p *page) wrapped(label, text string) { p.paragraph("    "+label, cell{text: text}) }

@@ -37,7 +37,7 @@ The list is the znodes below draining.`,
 				for _, s := range d.Rows {
 					t.row(s)
 				}
-				p.rows(t, hbasemodel.Keeping{})
+				p.sections(listSection("", t, hbasemodel.Keeping{}))
 			})
 		}),
 		changeDrainList(e, &cobra.Command{

@@ -29,7 +29,7 @@ const Vacant ExitCode = 2
 
 func electCommand(e environment) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "elect", Short: "Become the active master, or see which server is", GroupID: groupParticipate,
+		Use: "elect", Short: "Become the active master, or see which server is",
 		Long: `Shows the active master, becomes it, or removes the znode of your own dead process. The active
 master is the process that owns the znode <parent>/master. Give a job a parent znode of its own
 with --cluster.`,
@@ -83,7 +83,7 @@ func (j *job) masters(ctx context.Context) ([]byte, error) {
 }
 
 func showCandidates(p *page, m *api.Masters) {
-	t := newTable("", "SERVER", "FOR", "EPOCH", "SESSION", "PROBLEM")
+	t := newTable("", "SERVER", "FOR", "EPOCH", "SESSION", "PROBLEM").withMinor("SESSION", "EPOCH")
 	if a := m.Active; a != nil {
 		t.row(cell{"active", green}, cmp.Or(a.Server.String(), a.Origin.Path), p.lasted(a.Since), zxid(a.Epoch),
 			a.Session, problemCell(a.Origin))
@@ -100,7 +100,9 @@ func showCandidates(p *page, m *api.Masters) {
 		}
 	}
 	p.print(t, "")
-	noteHiddenBackups(p, m)
+	if m.BackupsHidden {
+		p.note(hiddenBackups)
+	}
 	if m.Terms != nil && m.Active != nil && len(m.Terms.Rows) > 0 {
 		if latest := m.Terms.Rows[0]; latest.Epoch == m.Active.Epoch && latest.TakeoverMs > 0 {
 			p.note("Last change of master: %s.", takeover(latest))

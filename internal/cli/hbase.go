@@ -168,11 +168,15 @@ func serversToProbe(command string) probe.Wanted {
 	switch command {
 	case "doctor", "status":
 		return func(payload.ServerName, bool) bool { return true }
-	case "masters", "tables", "namespaces", "switches", "replication":
+	case "masters", "tables", "namespaces", "switches", "replication", "rs":
 		return func(_ payload.ServerName, active bool) bool { return active }
 	}
 	return nil
 }
+
+// reportReadings has the commands that show the region servers' reports, each with its probe.Options.Readings. The
+// checks of doctor and status read the reports anyway.
+var reportReadings = map[string]int{"replication": 1, "tables": 2}
 
 // probeHBase calls the wanted HBase servers once, and passes the results to the monitor.
 func (o *options) probeHBase(ctx context.Context, l *monitor.Monitor, wanted probe.Wanted) {
@@ -181,7 +185,7 @@ func (o *options) probeHBase(ctx context.Context, l *monitor.Monitor, wanted pro
 	}
 	probe.New(probe.Options{
 		Model: l.Model(), Parent: o.cluster, Named: o.namedParents(), RPC: o.hbase.Options(zerolog.Nop()),
-		Counters: o.hbase.counters, Changed: l.Reevaluate,
+		Counters: o.hbase.counters, Readings: o.readings, Changed: l.Reevaluate,
 	}).Once(ctx, o.timeout, wanted)
 }
 

@@ -30,7 +30,7 @@ func healthCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "health",
-		Short: "Check whether a server accepts clients (for supervisors and scripts)",
+		Short: "Check that this hquorum server accepts clients (for probes)",
 		Long: `Asks a server whether it serves clients and accepts writes (/readyz), and prints the answer.
 With --alive it only checks that the process answers (/healthz). If --admin lists several servers,
 all must pass.

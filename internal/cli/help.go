@@ -36,12 +36,26 @@ var (
 // helpWidth is the width of --help, and usageColumn the column in which the explanation of a flag begins.
 const helpWidth, usageColumn = 100, 34
 
-// groupFlags makes --help of root and all its commands list the flags in groups.
+// groupFlags makes --help of root and all its commands list the flags in groups, and fit a narrow terminal.
 func groupFlags(root *cobra.Command) {
 	cobra.AddTemplateFunc("flagGroups", flagGroups)
 	const plain = "Flags:\n{{.LocalFlags.FlagUsages | trimTrailingWhitespaces}}"
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), plain, "{{flagGroups .}}", 1))
 	shortenDefaults(root)
+	help := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		out := cmd.OutOrStdout()
+		width := terminalWidth(out)
+		if width == 0 || width >= helpWidth {
+			help(cmd, args)
+			return
+		}
+		var text strings.Builder
+		cmd.SetOut(&text)
+		help(cmd, args)
+		cmd.SetOut(out)
+		cmd.Print(fitHelp(text.String(), width))
+	})
 }
 
 // shortenDefaults writes the default durations of cmd and all its commands as the manual does: 1m, not 1m0s.

@@ -18,6 +18,12 @@ var foreignCommands = map[string]string{
 	"run":              "did you mean hquorum serve?",
 	"stop":             "stop a server with Ctrl-C, SIGTERM or systemctl stop hquorum",
 	"restart":          "for the service, run systemctl restart hquorum",
+	"top":              "hquorum rs and hquorum tables show the load, and hquorum rs NAME the busiest regions",
+	"regions":          "hquorum rs NAME lists the regions of a server, and hquorum locate TABLE --all those of a table",
+	"clusters":         "hquorum status shows all clusters",
+	"peers":            "did you mean hquorum replication?",
+	"backup":           "did you mean hquorum snapshot save?",
+	"restore":          "did you mean hquorum snapshot restore?",
 	"ls":               "did you mean hquorum zk ls?",
 	"get":              "did you mean hquorum zk get?",
 }

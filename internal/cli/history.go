@@ -136,7 +136,7 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 		query := url.Values{"from": {then}, "cluster": {j.cluster}}
 		return printResource(ctx, j, "/diff", query, func(p *page, d *api.Difference) {
 			p.missing(d.Completeness)
-			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT")
+			t := newTable("TIME", "CHANGE", "CLUSTER", "BY", "WHAT").withMinor("BY")
 			for _, h := range d.Rows {
 				text, look := describeEvent(&h.Event)
 				t.row(p.clock(h.Time), cell{string(h.Kind), look}, h.Cluster, h.By, text)
@@ -155,7 +155,7 @@ Exit code: 0 the differences are shown, if there are any; 1 the server cannot te
 
 func showHistory(p *page, h *api.History) {
 	p.missing(h.Completeness)
-	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT")
+	t := newTable("TIME", "CHANGE", "ZNODE", "BY", "WHAT").withMinor("BY")
 	for _, c := range h.Rows {
 		kind := cell{text: string(c.Kind)}
 		if c.Kind == hbasemodel.ZnodeDeleted {

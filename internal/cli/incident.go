@@ -27,7 +27,7 @@ func incidentCommand(e environment) *cobra.Command {
 	var around string
 	var all bool
 	cmd := &cobra.Command{
-		Use: "incident", Short: "Show on one page what happened last night",
+		Use: "incident", Short: "Show what happened: outages, their causes, and routine work",
 		Long: `Sums the period up, and shows a bar of the verdict over time and what is wrong at the end. Then it
 lists each outage with its start, length, cause and cure, and then routine work. Events that belong
 together, such as a rolling restart, are one line. --all lists every event.
@@ -49,22 +49,22 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 			return err
 		}
 		defer j.showReadProgress()()
-		body, err := j.getClusterResource(ctx, "/incident", query)
+		responses, err := j.getFromClusters(ctx, "/incident", query)
 		if err != nil {
 			return err
 		}
-		if j.output != asMarkdown {
-			_, err = printResponse(j, body, func(p *page, i *api.Incident) {
-				showIncident(p, report.New(i.Incident, p.zone, all))
-			})
-			return err
+		if len(responses) > 1 && j.output != asTable && j.output != asMarkdown {
+			return j.printCombined(responses)
 		}
-		i, err := decode[api.Incident](j.apiClient, body)
-		if err != nil {
-			return err
+		for n, r := range responses {
+			if n > 0 {
+				j.line("")
+			}
+			if err := j.printIncident(r.body, all); err != nil {
+				return err
+			}
 		}
-		_, err = io.WriteString(j.w, report.New(i.Incident, j.zone, all).Markdown())
-		return err
+		return nil
 	})
 	cmd.MarkFlagsMutuallyExclusive("around", "since")
 	cmd.MarkFlagsMutuallyExclusive("around", "until")
@@ -85,6 +85,22 @@ An hquorum server keeps the last week. --zk-data goes back to a ZooKeeper's olde
 		return nil
 	}
 	return cmd
+}
+
+// printIncident prints the API's response about one cluster. all lists every event.
+func (j *job) printIncident(body []byte, all bool) error {
+	if j.output != asMarkdown {
+		_, err := printResponse(j, body, func(p *page, i *api.Incident) {
+			showIncident(p, report.New(i.Incident, p.zone, all))
+		})
+		return err
+	}
+	i, err := decode[api.Incident](j.apiClient, body)
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(j.w, report.New(i.Incident, j.zone, all).Markdown())
+	return err
 }
 
 var toneHues = map[apitypes.Tone]hue{apitypes.Bad: red, apitypes.Good: green}

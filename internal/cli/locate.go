@@ -123,7 +123,7 @@ func showPlace(p *page, at *apitypes.Place) {
 }
 
 func showPlaces(p *page, v *api.Regions) {
-	t := newTable("START", "END", "SERVER", "STATUS", "STATE", "ENCODED")
+	t := newTable("START", "END", "SERVER", "STATUS", "STATE", "ENCODED").withMinor("END", "ENCODED")
 	bad := 0
 	names := newServerNames(v.Rows, func(at apitypes.Place) payload.ServerName { return at.Server })
 	for i := range v.Rows {
@@ -134,7 +134,7 @@ func showPlaces(p *page, v *api.Regions) {
 		t.row(boundCell(at.Start, "first"), boundCell(at.End, "last"), cmp.Or(names.of(at.Server), "none"),
 			livenessCell(at, p), stateCell(at.State), at.Encoded)
 	}
-	p.rows(t, hbasemodel.Keeping{})
+	p.sections(listSection("", t, hbasemodel.Keeping{}))
 	if len(v.Rows) > 0 {
 		note := count(len(v.Rows), "region") + ", according to " + sourceName(v.Rows[0].Source) + "."
 		if bad > 0 {

@@ -63,7 +63,7 @@ func TestManualListsRules(t *testing.T) {
 			"**Severity:** " + severity, "**When:** " + r.When, "**Meaning:** " + r.Explanation,
 			"**What to do:** " + strings.ReplaceAll(r.Advice, "$PARENT", "/hbase"),
 		} {
-			fmt.Fprintf(&body, "- %s\n", strings.Join(wrap(item, width-2), "\n  "))
+			fmt.Fprintf(&body, "- %s\n", strings.Join(wrap(item, maxSentenceWidth-2), "\n  "))
 		}
 	}
 	checkManualPage(t, "../../docs/rules.md", rulesIntroduction+index.String()+body.String())

@@ -26,6 +26,7 @@ type options struct {
 	credentials    Credentials
 	hbase          *HBaseCredentials // nil unless the command calls HBase's servers
 	probeTargets   probe.Wanted      // which of them it calls first; nil if none
+	readings       int               // see probe.Options
 	needsQueues    bool              // the command needs the replication queues
 	admin          string
 	socket         *local.Server // the local socket behind admin, for a server on this machine
@@ -37,6 +38,7 @@ type options struct {
 	etcd           backend.ExternalConfig
 	etcdFlags      *pflag.FlagSet // the flags for etcd; nil for a command that uses the API
 	cluster        string
+	clusterFromEnv bool
 	output         Format
 	timeout        time.Duration
 	sessionTimeout time.Duration // the session timeout to ask for
@@ -75,13 +77,17 @@ func (o *options) registerAPI(flags *pflag.FlagSet) {
 	if o.sinceDefault != "" && o.atFlag == "" {
 		flags.StringVar(&o.files.at, "until", "", "end of the time span: the same as --at")
 	}
-	flags.StringVar(&o.cluster, "cluster", "", "parent znode of the cluster, such as /hbase; needed only if there are several")
+	flags.StringVar(&o.cluster, "cluster", "",
+		"parent znode of one cluster, such as /hbase; default: all (environment: "+clusterVariable+")")
 	if o.givesVerdict {
 		flags.StringSliceVar(&o.silence, "silence", nil, "with --zk or --zk-data: "+doctor.SilenceUsage)
 	}
 	o.output.register(flags, o.formats...)
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Second, "how long to wait for an answer")
 }
+
+// clusterVariable is the default of --cluster.
+const clusterVariable = "HQUORUM_CLUSTER"
 
 // shortSessionTimeout is the session timeout of a command that finishes at once.
 const shortSessionTimeout = 10 * time.Second
@@ -101,7 +107,7 @@ func (o *options) registerSession(flags *pflag.FlagSet) {
 	o.etcdFlags.Lookup("etcd-endpoints").Usage = "instead of --zk: the etcd or PD that holds the quorum's data, host:port,…"
 	o.etcdFlags.Lookup("prefix").Usage = "with --etcd-endpoints: prefix of the quorum's keys"
 	flags.AddFlagSet(o.etcdFlags)
-	flags.StringVar(&o.cluster, "cluster", "/hbase", "parent znode of the cluster")
+	flags.StringVar(&o.cluster, "cluster", "/hbase", "parent znode of the cluster (environment: "+clusterVariable+")")
 	o.output.register(flags)
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Second, "how long to wait for the quorum's first answer")
 }
@@ -114,6 +120,10 @@ func (o *options) resolve(e environment) error {
 		if d <= 0 {
 			return fmt.Errorf("--%s %v: must be greater than 0", flag, d)
 		}
+	}
+	if named, _ := lookup(clusterVariable); named != "" && !o.flags.Changed("cluster") && o.parent == "" &&
+		!o.flags.Lookup("cluster").Hidden {
+		o.cluster, o.clusterFromEnv = named, true
 	}
 	if err := o.resolveCluster(); err != nil {
 		return err
@@ -188,6 +198,8 @@ func (o *options) resolveCluster() error {
 		return fmt.Errorf("--zk: give %s alone, and full paths, such as %s", &o.zk, o.parent)
 	case o.flags.Changed("cluster") && clean(o.cluster) != clean(o.parent):
 		return fmt.Errorf("--zk names the cluster %s, but --cluster names %s", o.parent, o.cluster)
+	case o.clusterFromEnv && clean(o.cluster) != clean(o.parent):
+		return fmt.Errorf("%s names the cluster %s, but %s names %s", zkVariable, o.parent, clusterVariable, o.cluster)
 	default:
 		o.cluster = o.parent
 	}

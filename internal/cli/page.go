@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -12,11 +12,10 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-// This file formats human-readable output: tables, wrapped paragraphs, colours and times.
+// This file formats human-readable output: lines, paragraphs, colours and times.
 
 // page writes the human-readable output of a command.
 type page struct {
@@ -24,13 +23,40 @@ type page struct {
 	now    time.Time
 	zone   *time.Location
 	colour bool
-	err    error // the first error from w
+	// terminal is the width of the terminal, or 0 for a pipe or a file.
+	terminal int
+	err      error // the first error from w
 }
 
+// newPage returns a page that writes to w.
+func (e environment) newPage(w io.Writer) page {
+	return page{w: w, now: e.now().In(e.zone), zone: e.zone, colour: Colours(w, e.lookup), terminal: terminalWidth(w)}
+}
+
+// line prints a line. On a terminal that is too narrow for it, it wraps.
 func (p *page) line(format string, args ...any) {
-	if _, err := fmt.Fprintf(p.w, format+"\n", args...); err != nil && p.err == nil {
+	lines := []string{fmt.Sprintf(format, args...)}
+	if p.terminal > 0 {
+		lines = fitLine(lines[0], p.terminal)
+	}
+	for _, line := range lines {
+		p.write(line)
+	}
+}
+
+// write prints a line as it is.
+func (p *page) write(line string) {
+	if _, err := fmt.Fprintln(p.w, line); err != nil && p.err == nil {
 		p.err = err
 	}
+}
+
+// maxSentenceWidth is the width at which paragraphs wrap on a wide terminal, and in a pipe.
+const maxSentenceWidth = 100
+
+// sentenceWidth returns the width at which paragraphs wrap.
+func (p *page) sentenceWidth() int {
+	return min(cmp.Or(p.terminal, maxSentenceWidth), maxSentenceWidth)
 }
 
 // Colours reports whether output to w should have colours (no-color.org).
@@ -60,21 +86,6 @@ func (p *page) note(format string, args ...any) {
 	p.line("%s", p.paint(cell{Clean(fmt.Sprintf(format, args...)), faint}))
 }
 
-// rows prints a table and the remark from k, which usually explains why the table is empty.
-func (p *page) rows(t *table, k hbasemodel.Keeping) {
-	if len(t.rows) > 0 {
-		p.print(t, "")
-	}
-	switch {
-	case k.Availability == hbasemodel.NotKept && !k.Hidden:
-		p.note("not kept in ZooKeeper by %s", k.Reason)
-	case k.Reason != "":
-		p.note("%s", k.Reason)
-	case len(t.rows) == 0:
-		p.note("none")
-	}
-}
-
 // hue is the colour or style of a cell on a terminal. It never carries information that the text lacks.
 type hue string
 
@@ -87,95 +98,8 @@ const (
 	amber hue = "33"
 )
 
-// cell is a text in a table.
-type cell struct {
-	text string
-	hue  hue
-}
-
-// table holds rows of cells, with optional headings. A column that is empty in every row is left out, so that rare
-// columns such as PROBLEM usually take no room.
-type table struct {
-	heads []string
-	rows  [][]cell
-}
-
-func newTable(heads ...string) *table { return &table{heads: heads} }
-
-// row adds a row. Values that are not cells are formatted with fmt.Sprint.
-func (t *table) row(cells ...any) {
-	row := make([]cell, max(len(t.heads), len(cells)))
-	for i, c := range cells {
-		painted, ok := c.(cell)
-		if !ok {
-			painted.text = fmt.Sprint(c)
-		}
-		painted.text = Clean(painted.text)
-		row[i] = painted
-	}
-	t.rows = append(t.rows, row)
-}
-
-// widths returns the width of each column in runes, or 0 for a column that is left out.
-func (t *table) widths() []int {
-	var all []int
-	for _, row := range t.rows {
-		for len(all) < len(row) {
-			all = append(all, 0)
-		}
-		for i, c := range row {
-			all[i] = max(all[i], utf8.RuneCountInString(c.text))
-		}
-	}
-	for i, h := range t.heads {
-		if i < len(all) && all[i] > 0 {
-			all[i] = max(all[i], utf8.RuneCountInString(h))
-		}
-	}
-	return all
-}
-
-// print writes the table, with indent before each line.
-func (p *page) print(t *table, indent string) {
-	width := t.widths()
-	lines := t.rows
-	if len(t.heads) > 0 {
-		head := make([]cell, len(width))
-		for i := range head {
-			head[i] = cell{t.heads[i], faint}
-		}
-		lines = append([][]cell{head}, lines...)
-	}
-	for _, row := range lines {
-		var line strings.Builder
-		line.WriteString(indent)
-		gap := 0
-		for i, c := range row {
-			if width[i] == 0 {
-				continue
-			}
-			if c.text != "" {
-				line.WriteString(strings.Repeat(" ", gap))
-				line.WriteString(p.paint(c))
-				gap = 0
-			}
-			gap += width[i] - utf8.RuneCountInString(c.text) + 2
-		}
-		p.line("%s", line.String())
-	}
-}
-
-// printOr prints the table, or the text empty if it has no rows.
-func (p *page) printOr(t *table, empty string) {
-	if len(t.rows) > 0 {
-		p.print(t, "")
-	} else {
-		p.note("%s", empty)
-	}
-}
-
 func (p *page) paint(c cell) string {
-	if !p.colour || c.hue == plain {
+	if !p.colour || c.hue == plain || c.text == "" {
 		return c.text
 	}
 	return "\x1b[" + string(c.hue) + "m" + c.text + "\x1b[0m"
@@ -252,51 +176,14 @@ func (p *page) clock(t time.Time) string {
 	return t.In(p.zone).Format("2006-01-02 15:04:05.000")
 }
 
-// wordOrCommand matches what wrap never breaks: a word, or a command between backticks, which the user may want to
-// copy.
-var wordOrCommand = regexp.MustCompile("`[^`]+`\\S*|\\S+")
-
-// wrap breaks a text between words into lines of at most width characters. A longer word gets a line of its own.
-func wrap(text string, width int) (lines []string) {
-	for _, word := range wordOrCommand.FindAllString(text, -1) {
-		last := len(lines) - 1
-		if last >= 0 && utf8.RuneCountInString(lines[last])+1+utf8.RuneCountInString(word) <= width {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return lines
-}
-
 // paragraph prints a text after a label, in as many lines as it needs. Further lines are indented like the first.
 func (p *page) paragraph(label string, c cell) {
 	indent := utf8.RuneCountInString(label)
 	if strings.TrimSpace(label) != "" {
 		label = p.paint(cell{label, faint})
 	}
-	for _, line := range wrap(Clean(c.text), width-indent) {
+	for _, line := range wrap(Clean(c.text), p.sentenceWidth()-indent) {
 		p.line("%s%s", label, p.paint(cell{line, c.hue}))
 		label = strings.Repeat(" ", indent)
 	}
-}
-
-// output is the --output flag of commands that do not use the API.
-type output struct{ Format }
-
-// lines produces a table by calling row for each row.
-type lines func(row func(cells ...any))
-
-// print writes v as JSON, as YAML, or as the table.
-func (o *output) print(w io.Writer, v any, t lines) error {
-	return o.Print(w, v, func() error { return printRows(w, t) })
-}
-
-// printRows writes rows in aligned columns. It replaces control characters with dots.
-func printRows(w io.Writer, t lines) error {
-	var rows table
-	t(rows.row)
-	p := page{w: w}
-	p.print(&rows, "")
-	return p.err
 }

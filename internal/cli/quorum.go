@@ -63,7 +63,8 @@ func (j *job) quorumFindings(ctx context.Context) (findings, silenced []doctor.A
 func showMemberTable(p *page, m *apitypes.Members) {
 	showMemberLines(p, m)
 	p.line("")
-	t := newTable("NAME", "ROLE", "STATE", "VERSION", "LAG", "DISK FREE", "FLUSH", "CLIENTS")
+	t := newTable("NAME", "ROLE", "STATE", "VERSION", "LAG", "DISK FREE", "FLUSH", "CLIENTS").
+		withMinor("FLUSH", "LAG", "VERSION")
 	for _, member := range m.Members {
 		state := cell{"up", green}
 		switch {

@@ -10,11 +10,19 @@ import (
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor/report"
 )
 
-func showReplication(p *page, r *api.Replication) {
-	p.heading("Peers")
-	t := newTable("PEER", "STATE", "TO", "REPLICATES", "SERIAL", "BANDWIDTH", "SYNC", "HFILES", "PROBLEM")
+// This file prints the replication peers with their lag, and their queues.
+
+func showReplication(p *page, r *api.Replication) []section {
+	t := newTable("PEER", "STATE", "BEHIND", "WAITING WALS", "TO", "REPLICATES", "SERIAL", "BANDWIDTH", "SYNC", "HFILES",
+		"PROBLEM").withMinor("SERIAL", "BANDWIDTH", "REPLICATES", "HFILES", "TO")
+	statuses := map[string]hbasemodel.PeerStatus{}
+	for _, s := range r.PeerStatus {
+		statuses[s.ID] = s
+	}
 	for _, peer := range r.Peers.Rows {
 		state := cell{text: peer.State.String()}
 		if peer.State != payload.PeerEnabled {
@@ -40,14 +48,37 @@ func showReplication(p *page, r *api.Replication) {
 		if peer.HFileRefs > 0 {
 			files = fmt.Sprint(peer.HFileRefs)
 		}
-		t.row(peer.ID, state, peer.ClusterKey, scope(peer), serial, bandwidth, sync, files, cell{problem, red})
+		status, behind, waiting := statuses[peer.ID], cell{text: "unknown"}, "unknown"
+		if status.LagMs != nil {
+			behind = cell{cmp.Or(millis(*status.LagMs), "0 s"), lagHue(status)}
+		}
+		if status.WALs != nil {
+			waiting = textfmt.Number(*status.WALs)
+		}
+		t.row(peer.ID, state, behind, waiting, peer.ClusterKey, scope(peer), serial, bandwidth, sync, files,
+			cell{problem, red})
 	}
-	p.rows(t, r.Peers.Keeping)
-	p.line("")
-	p.heading("Queues")
-	showQueues(p, r.Queues.Rows, r.Queues.Keeping)
+	queues := queuesSection(p, "Queues", r.Queues.Rows, r.Queues.Keeping)
 	if r.RegionSequences > 0 || r.HFileRefs > 0 {
-		p.note("Positions of serial peers: %d; queued bulk-load files: %d.", r.RegionSequences, r.HFileRefs)
+		queues.notes = append(queues.notes,
+			fmt.Sprintf("Positions of serial peers: %d; queued bulk-load files: %d.", r.RegionSequences, r.HFileRefs))
+	}
+	return []section{listSection("Peers", t, r.Peers.Keeping), queues}
+}
+
+func lagHue(s hbasemodel.PeerStatus) hue {
+	if s.Stalled || s.Disabled() {
+		return amber
+	}
+	return plain
+}
+
+// showPeerLines prints a line of status for each peer.
+func showPeerLines(p *page, peers []hbasemodel.PeerStatus) {
+	label := "peers"
+	for _, s := range peers {
+		p.labelled(label, cell{s.ID + ": " + report.Replication(s), lagHue(s)})
+		label = ""
 	}
 }
 
@@ -68,8 +99,9 @@ func scope(peer *hbasemodel.Peer) string {
 	return strings.Join(of, "; ")
 }
 
-func showQueues(p *page, queues []*hbasemodel.Queue, k hbasemodel.Keeping) {
-	t := newTable("QUEUE", "PEER", "OWNER", "STATUS", "WALS", "OLDEST", "SHIPPED", "CLAIMED BY", "PROBLEM")
+func queuesSection(p *page, heading string, queues []*hbasemodel.Queue, k hbasemodel.Keeping) section {
+	t := newTable("QUEUE", "PEER", "OWNER", "STATUS", "WALS", "OLDEST WAL", "SHIPPED", "CLAIMED BY", "PROBLEM").
+		withMinor("OLDEST WAL", "PEER")
 	for _, q := range queues {
 		up := cell{"up", green}
 		if !q.OwnerLives {
@@ -81,13 +113,14 @@ func showQueues(p *page, queues []*hbasemodel.Queue, k hbasemodel.Keeping) {
 		}
 		oldest, shipped := "", ""
 		if len(q.WALs) > 0 {
-			oldest = p.ago(q.WALs[0].Created)
-			shipped = fmt.Sprintf("%s, %s", humanize.IBytes(uint64(q.WALs[0].Position)), p.ago(q.WALs[0].Origin.Mtime))
+			first := q.WALs[0]
+			oldest = p.ago(first.Created)
+			shipped = strings.TrimSuffix(humanize.IBytes(uint64(first.Position))+", "+p.ago(first.Shipped), ", ")
 		}
 		if q.Backlog != nil {
 			shipped = cmp.Or(millis(q.Backlog.LagMs), "0 ms") + " behind"
 		}
 		t.row(q.Name, peer, q.Owner, up, q.Size(), oldest, shipped, q.ClaimedBy, problemCell(q.Origin))
 	}
-	p.rows(t, k)
+	return listSection(heading, t, k)
 }

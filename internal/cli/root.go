@@ -61,23 +61,23 @@ func isBrokenPipe(err error) bool {
 // isAdminCommand reports whether cmd belongs to a group whose commands change servers or files. A closed pipe must not
 // end such a command halfway.
 func isAdminCommand(cmd *cobra.Command) bool {
-	return cmd != nil && (slices.Contains([]string{"serve", "move", "backup"}, cmd.GroupID) ||
+	return cmd != nil && (slices.Contains([]string{groupServe, groupMove, groupBackup}, cmd.GroupID) ||
 		isAdminCommand(cmd.Parent()))
 }
 
 // Command returns hquorum with all its commands. commit is as for Main. An error may be an ExitCode.
 func Command(commit string) *cobra.Command {
 	textfmt.AdviseFlags()
+	cobra.EnableCommandSorting = false // --help lists the commands in the order in which people need them
 	cmd := &cobra.Command{
 		Use:   "hquorum",
 		Short: "A quorum for HBase, with its data in etcd",
 		Long: `hquorum replaces ZooKeeper under HBase. It speaks ZooKeeper's protocol and keeps its data in etcd.
 HBase and its clients run on it unchanged.`,
-		Example: `  hquorum serve --admin-listen :8080   # port 2181, and the dashboard at http://127.0.0.1:8080
-  hquorum status                       # is HBase healthy?
+		Example: `  hquorum status                       # is HBase healthy?
   hquorum incident --since 03:00       # what happened last night?
   hquorum status --zk zk1:2181         # the same for a ZooKeeper
-  hquorum completion bash              # shell completion`,
+  hquorum serve --admin-listen :8080   # port 2181, and a dashboard on 8080`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
@@ -90,37 +90,31 @@ HBase and its clients run on it unchanged.`,
 		},
 	}
 	serve := serveCommand()
-	for _, group := range []struct {
-		id, title string
-		commands  []*cobra.Command
-	}{
-		{"serve", "Running a server:", []*cobra.Command{
-			serve, secretCommand(), memberCommand(), healthCommand(), checkCommand(), checkBackendCommand(),
-			dashboardCommand(), expireCommand(), crashDetectionCommand(),
-		}},
-		{"move", "Moving from ZooKeeper, and back:", []*cobra.Command{
-			joinCommand(), moveCommand(), leaveCommand(), stayCommand(), importCommand(), exportCommand(),
-		}},
-		{"backup", "Backups:", []*cobra.Command{snapshotCommand()}},
-	} {
-		cmd.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
-		for _, c := range group.commands {
-			c.GroupID = group.id
-			cmd.AddCommand(c)
-		}
-	}
+	cmd.AddGroup(groups...)
+	cmd.AddCommand(environment{input.LookupEnv, time.Now, time.Local, thisMachine}.commands()...)
+	cmd.AddCommand(inGroup(groupServe, serve, healthCommand(), checkCommand(), checkBackendCommand(), memberCommand(),
+		secretCommand(), expireCommand(), crashDetectionCommand(), dashboardCommand())...)
+	cmd.AddCommand(inGroup(groupBackup, snapshotCommand())...)
+	cmd.AddCommand(inGroup(groupMove,
+		joinCommand(), moveCommand(), leaveCommand(), stayCommand(), importCommand(), exportCommand())...)
 	cmd.AddCommand(manCommand(), versionCommand(commit), credentialsTopic())
 	cmd.AddCommand(serverTopics(serve)...)
 	cmd.Version = describeBuild(commit).String()
 	cmd.SetVersionTemplate("{{.Version}}\n")
-	cmd.AddGroup(groups...)
-	cmd.AddCommand(environment{input.LookupEnv, time.Now, time.Local, thisMachine}.commands()...)
 	cmd.SetFlagErrorFunc(hintFlag)
 	addUsageToErrors(cmd)
 	refuseUnknownSubcommands(cmd)
 	completeFlags(cmd)
 	groupFlags(cmd)
 	return cmd
+}
+
+// inGroup puts commands into a group of --help, and returns them.
+func inGroup(id string, commands ...*cobra.Command) []*cobra.Command {
+	for _, c := range commands {
+		c.GroupID = id
+	}
+	return commands
 }
 
 // addUsageToErrors makes all subcommands of cmd add their usage line to errors about arguments.

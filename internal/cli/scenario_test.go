@@ -116,7 +116,7 @@ func (s *simulation) screens(full string, all bool) (string, []doctor.Anomaly) {
 		text += "\n" + out
 	case "incident":
 		out, _ := s.command(asTable, func(j *job) error {
-			return printClusterResource(ctx, j, "/incident", nil, func(p *page, i *api.Incident) {
+			return printResource(ctx, j, clusterPath("/hbase", "/incident"), nil, func(p *page, i *api.Incident) {
 				showIncident(p, report.New(i.Incident, p.zone, all))
 			})
 		})

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/catalog"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
@@ -92,7 +91,7 @@ func schemaOfAll(ctx context.Context, j *job, defaults bool) error {
 	}
 	return printResult(j, all, func(p *page, v *api.Schemas) {
 		if len(v.Rows) == 0 {
-			p.rows(newTable(), hbasemodel.Keeping{})
+			p.note("none")
 		}
 		for i, t := range v.Rows {
 			if i > 0 {

@@ -38,8 +38,9 @@ func problemCell(o hbasemodel.Origin) cell {
 
 func zxid(n int64) string { return fmt.Sprintf("0x%x", n) }
 
-func showMasters(p *page, m *api.Masters) {
-	t := newTable("ROLE", "SERVER", "SINCE", "STATE", "EPOCH", "SESSION", "WEB UI", "PROBLEM")
+func showMasters(p *page, m *api.Masters) []section {
+	t := newTable("ROLE", "SERVER", "SINCE", "STATE", "EPOCH", "SESSION", "WEB UI", "PROBLEM").
+		withMinor("SESSION", "EPOCH", "WEB UI", "SINCE")
 	add := func(role cell, m *hbasemodel.Master) {
 		t.row(role, serverName(m.Server, m.Origin), p.when(m.Since), readiness(m.Readiness),
 			zxid(m.Epoch), m.Session, webUI(m.Server, m.InfoPort), problemCell(m.Origin))
@@ -56,16 +57,17 @@ func showMasters(p *page, m *api.Masters) {
 		}
 		add(cell{text: role}, b)
 	}
-	p.print(t, "")
-	noteHiddenBackups(p, m)
-	showTerms(p, m.Terms)
+	all := []section{{table: t}}
+	if m.BackupsHidden {
+		all[0].notes = []string{hiddenBackups}
+	}
+	if m.Terms != nil && len(m.Terms.Rows) > 0 {
+		all = append(all, termsSection(p, m.Terms))
+	}
+	return all
 }
 
-func noteHiddenBackups(p *page, m *api.Masters) {
-	if m.BackupsHidden {
-		p.note("ACLs hide the backup masters; log in as HBase's user, for example with --zk-sasl-keytab.")
-	}
-}
+const hiddenBackups = "ACLs hide the backup masters; log in as HBase's user, for example with --zk-sasl-keytab."
 
 // readiness returns the cell that shows whether an active master has become ready. It is empty if that is not known.
 func readiness(r *hbasemodel.Readiness) cell {
@@ -75,13 +77,9 @@ func readiness(r *hbasemodel.Readiness) cell {
 	return cell{text: r.String()}
 }
 
-func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
-	if terms == nil || len(terms.Rows) == 0 {
-		return
-	}
-	p.line("")
-	p.heading("Master history, the latest first")
-	t := newTable("SERVER", "EPOCH", "BEGAN", "STATE", "LASTED", "FAILOVER", "END", "WHY")
+func termsSection(p *page, terms *hbasemodel.View[hbasemodel.Term]) section {
+	t := newTable("SERVER", "EPOCH", "BEGAN", "STATE", "LASTED", "FAILOVER", "END", "WHY").
+		withMinor("EPOCH", "STATE", "FAILOVER", "LASTED", "WHY")
 	names := newServerNames(terms.Rows, func(term *hbasemodel.Term) payload.ServerName { return term.Server })
 	for _, term := range terms.Rows {
 		lasted := textfmt.Duration(term.Until.Sub(term.Since))
@@ -95,7 +93,7 @@ func showTerms(p *page, terms *hbasemodel.View[hbasemodel.Term]) {
 		t.row(cmp.Or(names.of(term.Server), "unknown"), epoch(term.Epoch), p.when(term.Since),
 			term.Readiness.String(), lasted, millis(term.TakeoverMs), end, why)
 	}
-	p.rows(t, terms.Keeping)
+	return listSection("Master history, the latest first", t, terms.Keeping)
 }
 
 // epoch formats the epoch of a term, which is the czxid of its master znode. It returns "" if that is not known.
@@ -118,8 +116,9 @@ func causeCells(d *hbasemodel.Leaver) (cause cell, why string) {
 	return cell{d.Words(), plain}, why
 }
 
-func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
-	t := newTable("SERVER", "REGIONS", "VERSION", "SINCE", "SESSION", "DRAINING", "META", "WEB UI", "PROBLEM")
+func showServers(p *page, v *api.RegionServers) []section {
+	t := newTable("SERVER", "REGIONS", "REQUESTS/S", "SIZE", "VERSION", "SINCE", "SESSION", "DRAINING", "META", "WEB UI",
+		"PROBLEM").withMinor("SESSION", "WEB UI", "VERSION", "SINCE", "SIZE", "META")
 	for _, s := range v.Rows {
 		draining, meta := cell{}, ""
 		if s.Draining {
@@ -128,18 +127,19 @@ func showServers(p *page, v *api.List[hbasemodel.RegionServer]) {
 		if s.CarriesMeta {
 			meta = "hbase:meta"
 		}
-		regions := ""
-		if s.Regions != nil {
+		regions, requests, size := loadCells(s.Load)
+		if s.Regions != nil { // as in status
 			regions = textfmt.Number(*s.Regions)
 		}
-		t.row(s.Name, regions, s.Version, p.when(s.Since), s.Session, draining, meta,
+		t.row(s.Name, regions, requests, size, s.Version, p.when(s.Since), s.Session, draining, meta,
 			webUI(s.Server, s.InfoPort), problemCell(s.Origin))
 	}
-	p.rows(t, v.Keeping)
+	return []section{withBusiest(listSection("", t, v.Keeping), v.Busiest)}
 }
 
-func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
-	t := newTable("SERVER", "ROLE", "LEFT", "UPTIME", "CAUSE", "FROM", "WHY")
+func showDead(p *page, v *api.List[hbasemodel.Leaver]) []section {
+	t := newTable("SERVER", "ROLE", "LEFT", "UPTIME", "CAUSE", "FROM", "WHY").
+		withMinor("FROM", "UPTIME", "ROLE")
 	names := newServerNames(v.Rows, func(d *hbasemodel.Leaver) payload.ServerName { return d.Server })
 	for _, d := range v.Rows {
 		name := cmp.Or(names.of(d.Server), d.Name)
@@ -150,11 +150,12 @@ func showDead(p *page, v *api.List[hbasemodel.Leaver]) {
 		cause, why := causeCells(d)
 		t.row(name, d.Role, p.when(d.Left), lived, cause, d.Address, why)
 	}
-	p.rows(t, v.Keeping)
+	return []section{listSection("", t, v.Keeping)}
 }
 
-func showMeta(p *page, v *api.List[hbasemodel.MetaLocation]) {
-	t := newTable("REPLICA", "SERVER", "STATE", "SERVER STATUS", "SINCE", "WRITTEN BY", "PROBLEM")
+func showMeta(p *page, v *api.List[hbasemodel.MetaLocation]) []section {
+	t := newTable("REPLICA", "SERVER", "STATE", "SERVER STATUS", "SINCE", "WRITTEN BY", "PROBLEM").
+		withMinor("WRITTEN BY", "SINCE")
 	for _, m := range v.Rows {
 		up := cell{"up", green}
 		if m.ServerUnknown {
@@ -169,7 +170,7 @@ func showMeta(p *page, v *api.List[hbasemodel.MetaLocation]) {
 		t.row(m.Replica, serverName(m.Server, m.Origin), state, up, p.when(m.Since), m.Origin.Writer,
 			problemCell(m.Origin))
 	}
-	p.rows(t, v.Keeping)
+	return []section{listSection("", t, v.Keeping)}
 }
 
 // serverNames chooses the shortest unambiguous names for the servers in one table. It holds the addresses that appear

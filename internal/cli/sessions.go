@@ -13,7 +13,8 @@ import (
 
 func showSessions(p *page, rows []*hbasemodel.Session) {
 	t := newTable("SESSION", "ROLE", "SERVERS", "CLUSTER", "ADDRESS", "TIMEOUT", "LAST HEARTBEAT", "EXPIRES",
-		"LONGEST SILENCE", "EPHEMERALS", "WATCHES", "REQUESTS", "QUEUED", "MEMBER")
+		"LONGEST SILENCE", "EPHEMERALS", "WATCHES", "REQUESTS", "QUEUED", "MEMBER").withMinor("REQUESTS", "WATCHES",
+		"EPHEMERALS", "LONGEST SILENCE", "TIMEOUT", "CLUSTER", "MEMBER", "QUEUED", "LAST HEARTBEAT", "SESSION")
 	untold := false
 	for _, s := range rows {
 		if !s.Told() {

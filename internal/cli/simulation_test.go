@@ -107,6 +107,10 @@ func (*fakePeerStatus) Watchers(context.Context, hbasemodel.WatchFilter) ([]hbas
 	return nil, nil
 }
 
+func (*fakePeerStatus) RegionLoads(context.Context, string, string) []*hbasemodel.RegionLoad {
+	return nil
+}
+
 func (*fakePeerStatus) Loads(context.Context, time.Time) (map[string][]sourceapi.Load, []string) {
 	return nil, nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
-func showTables(p *page, v *api.Tables) {
-	t := newTable("TABLE", "STATE", "SINCE", "PROBLEM")
+func showTables(p *page, v *api.Tables) []section {
+	t := newTable("TABLE", "STATE", "REGIONS", "REQUESTS/S", "SIZE", "SINCE", "PROBLEM").withMinor("SINCE")
 	for _, table := range v.Rows {
 		state := cell{text: table.State.String()}
 		switch {
@@ -21,15 +21,17 @@ func showTables(p *page, v *api.Tables) {
 		case table.State != payload.TableEnabled:
 			state.hue = amber
 		}
-		t.row(table.Name, state, p.ago(table.Since), problemCell(table.Origin))
+		regions, requests, size := loadCells(table.Load)
+		t.row(table.Name, state, regions, requests, size, p.ago(table.Since), problemCell(table.Origin))
 	}
-	p.rows(t, v.Keeping)
+	s := withBusiest(listSection("", t, v.Keeping), v.Busiest)
 	if v.Source == hbasemodel.TablesMirror && len(v.Rows) > 0 {
-		p.note("The master mirrors these states to ZooKeeper. hbase:meta is authoritative.")
+		s.notes = append(s.notes, "The master mirrors these states to ZooKeeper. hbase:meta is authoritative.")
 	}
+	return []section{s}
 }
 
-func showNamespaces(p *page, v *api.List[hbasemodel.Namespace]) {
+func showNamespaces(p *page, v *api.List[hbasemodel.Namespace]) []section {
 	t := newTable("NAMESPACE", "CONFIGURATION", "PROBLEM")
 	for _, n := range v.Rows {
 		var set []string
@@ -38,7 +40,7 @@ func showNamespaces(p *page, v *api.List[hbasemodel.Namespace]) {
 		}
 		t.row(n.Name, strings.Join(set, " "), problemCell(n.Origin))
 	}
-	p.rows(t, v.Keeping)
+	return []section{listSection("", t, v.Keeping)}
 }
 
 // holdings counts the tables, namespaces, peers and queues of a cluster, and says which of that is not known.

@@ -128,7 +128,7 @@ func TestWrapped(t *testing.T) {
 	p := newPage(&out)
 	p.wrapped("why: ", strings.Repeat("words and ", 15))
 	for line := range strings.Lines(out.String()) {
-		if len(line) > width+1 {
+		if len(line) > maxSentenceWidth+1 {
 			t.Errorf("%d wide: %q", len(line), line)
 		}
 		if !strings.HasPrefix(line, "    why: ") && !strings.HasPrefix(line, "         words") && !strings.HasPrefix(line, "         and") {

@@ -18,7 +18,7 @@ import (
 var besideFlags = []string{
 	"HQUORUM_ZK", "HQUORUM_ADMIN", "HQUORUM_ZK_SASL_PASSWORD", "HQUORUM_HBASE_PRINCIPAL", "HQUORUM_KEYTAB",
 	"HQUORUM_HBASE_TLS", "HQUORUM_HBASE_CACERT", "HQUORUM_HBASE_CERT", "HQUORUM_HBASE_KEY",
-	"HQUORUM_EPOCH", "HQUORUM_MASTER", "HQUORUM_SERVER", "HQUORUM_ZNODE",
+	clusterVariable, "HQUORUM_EPOCH", "HQUORUM_MASTER", "HQUORUM_SERVER", "HQUORUM_ZNODE",
 }
 
 // ofService are the variables by which Kubernetes tells every pod of a service called hquorum.

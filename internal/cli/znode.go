@@ -125,7 +125,7 @@ func showZnode(p *page, z *monitor.Znode) {
 	if d := z.Decoded; d != nil && len(d.Message) > 0 {
 		if text, err := json.MarshalIndent(d.Message, "", "  "); err == nil {
 			p.line("")
-			p.line("%s", text)
+			p.write(string(text))
 		}
 	}
 }
@@ -169,7 +169,7 @@ func treeCommand(e environment) *cobra.Command {
 }
 
 func showTree(p *page, tree *api.Tree) {
-	t := newTable("ZNODE", "CHILDREN", "BYTES", "MEANING", "SESSION", "PROBLEM")
+	t := newTable("ZNODE", "CHILDREN", "BYTES", "MEANING", "SESSION", "PROBLEM").withMinor("SESSION", "BYTES")
 	for _, b := range tree.Rows {
 		name := b.Path
 		if b.Depth > 0 {

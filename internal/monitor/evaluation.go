@@ -161,6 +161,7 @@ func (l *Monitor) evaluateCluster(parent string, parents []string, known facts) 
 		}
 	}
 	known.addTo(x)
+	x.DownSinks = l.downSinks(x)
 	if l.IsPast() {
 		x.MissingReasons.Probes = "the history does not record what HBase answered"
 	} else if l.hasProber() {

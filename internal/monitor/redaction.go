@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -191,6 +192,9 @@ func (l *Monitor) publicFinding(s *aclCheck, a doctor.Anomaly) doctor.Anomaly {
 	redacted.Rule, redacted.Name, redacted.Cluster, redacted.Explanation = a.Rule, a.Name, a.Cluster, a.Explanation
 	redacted.Severity, redacted.Since, redacted.Urgent = a.Severity, a.Since, a.Urgent
 	redacted.Early, redacted.Stale = a.Early, a.Stale
+	if a.CauseCluster != "" { // it keeps the finding from paging
+		redacted.CauseCluster = cmp.Or(redacted.CauseCluster, hiddenSubject)
+	}
 	if len(redacted.Instances) != len(a.Instances) {
 		redacted.Instances = nil
 		for _, i := range a.Instances {

@@ -85,6 +85,8 @@ func gather(c *doctor.Input) doctor.Verdict {
 	}
 	if s.Probes.HungUnknown != "" {
 		v.Unchecked, v.Headline = s.Probes.HungUnknown, v.Headline+"; writes not checked"
+	} else if r := s.Probes.Reports; r != nil && r.Unconfirmed != "" {
+		v.Unchecked, v.Headline = r.Unconfirmed, v.Headline+"; replication not checked"
 	}
 	return v
 }

@@ -57,7 +57,7 @@ func (p *process) startPeerStatus(
 	}
 	o := peerstatus.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
-		Name: p.name(), Report: p.reporter(), Move: p.progress.describe,
+		Name: p.name(), Report: p.reporter(), Move: p.progress.describe, Reports: p.reports,
 		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), kerberosCheckPath: &p.logins},
 	}
 	if p.ports.relayMux != nil {
@@ -304,4 +304,14 @@ func (s *cachedValue[T]) get() T {
 		}()
 	}
 	return s.value
+}
+
+// reports returns the current reports of a cluster's region servers, or nil.
+func (p *process) reports(parent string) *hbasemodel.Reports {
+	model := p.model.Load()
+	if model == nil {
+		return nil
+	}
+	probes, _ := model.Probes(parent) // nil for an unknown cluster
+	return probes.CurrentReports(time.Now())
 }

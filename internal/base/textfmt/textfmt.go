@@ -4,6 +4,7 @@ package textfmt
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -77,4 +78,20 @@ func ShellQuote(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// Rate formats a number per second: "0.4" or "1,250". Only a number below 10 has a decimal.
+func Rate(x float64) string {
+	if x < 10 {
+		return humanize.FtoaWithDigits(x, 1)
+	}
+	return Number(int(math.Round(x)))
+}
+
+// RegionSize formats the size of regions, which HBase reports in whole MiB.
+func RegionSize(bytes int64) string {
+	if bytes < 1<<20 {
+		return "< 1 MiB"
+	}
+	return humanize.IBytes(uint64(bytes))
 }

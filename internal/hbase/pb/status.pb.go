@@ -424,6 +424,8 @@ type ReplicationLoadSource struct {
 	TimeStampOfLastShippedOp *uint64                `protobuf:"varint,4,req,name=time_stamp_of_last_shipped_op,json=timeStampOfLastShippedOp" json:"time_stamp_of_last_shipped_op,omitempty"`
 	ReplicationLag           *uint64                `protobuf:"varint,5,req,name=replication_lag,json=replicationLag" json:"replication_lag,omitempty"`
 	QueueId                  *string                `protobuf:"bytes,7,opt,name=queue_id,json=queueId" json:"queue_id,omitempty"`
+	Recovered                *bool                  `protobuf:"varint,8,opt,name=recovered" json:"recovered,omitempty"`
+	Running                  *bool                  `protobuf:"varint,9,opt,name=running" json:"running,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -498,6 +500,20 @@ func (x *ReplicationLoadSource) GetQueueId() string {
 		return *x.QueueId
 	}
 	return ""
+}
+
+func (x *ReplicationLoadSource) GetRecovered() bool {
+	if x != nil && x.Recovered != nil {
+		return *x.Recovered
+	}
+	return false
+}
+
+func (x *ReplicationLoadSource) GetRunning() bool {
+	if x != nil && x.Running != nil {
+		return *x.Running
+	}
+	return false
 }
 
 type ListReplicationPeersResponse struct {
@@ -1208,14 +1224,16 @@ const file_hquorum_hbase_status_proto_rawDesc = "" +
 	"\vdescription\x18\x01 \x02(\tR\vdescription\x12\x16\n" +
 	"\x06status\x18\x02 \x02(\tR\x06status\x12\x14\n" +
 	"\x05state\x18\x03 \x02(\x05R\x05state\x12'\n" +
-	"\x0fcompletion_time\x18\x05 \x01(\x04R\x0ecompletionTime\"\x94\x02\n" +
+	"\x0fcompletion_time\x18\x05 \x01(\x04R\x0ecompletionTime\"\xcc\x02\n" +
 	"\x15ReplicationLoadSource\x12\x17\n" +
 	"\apeer_id\x18\x01 \x02(\tR\x06peerId\x122\n" +
 	"\x16age_of_last_shipped_op\x18\x02 \x02(\x04R\x12ageOfLastShippedOp\x12)\n" +
 	"\x11size_of_log_queue\x18\x03 \x02(\rR\x0esizeOfLogQueue\x12?\n" +
 	"\x1dtime_stamp_of_last_shipped_op\x18\x04 \x02(\x04R\x18timeStampOfLastShippedOp\x12'\n" +
 	"\x0freplication_lag\x18\x05 \x02(\x04R\x0ereplicationLag\x12\x19\n" +
-	"\bqueue_id\x18\a \x01(\tR\aqueueId\"f\n" +
+	"\bqueue_id\x18\a \x01(\tR\aqueueId\x12\x1c\n" +
+	"\trecovered\x18\b \x01(\bR\trecovered\x12\x18\n" +
+	"\arunning\x18\t \x01(\bR\arunning\"f\n" +
 	"\x1cListReplicationPeersResponse\x12F\n" +
 	"\tpeer_desc\x18\x01 \x03(\v2).hquorum.hbase.ReplicationPeerDescriptionR\bpeerDesc\"{\n" +
 	"\x1aReplicationPeerDescription\x12\x0e\n" +

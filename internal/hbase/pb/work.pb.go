@@ -204,7 +204,7 @@ func (x *ProcedureData) GetValue() []byte {
 	return nil
 }
 
-// ClusterWork is the part of a GetClusterStatusResponse that shows calls in progress, coprocessors and tables.
+// ClusterWork is the part of a GetClusterStatusResponse that has the servers' reports, and the tables' regions.
 type ClusterWork struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ClusterStatus *ClusterWork_Status    `protobuf:"bytes,1,opt,name=cluster_status,json=clusterStatus" json:"cluster_status,omitempty"`
@@ -584,13 +584,14 @@ func (x *ClusterWork_Server) GetServerLoad() *ClusterWork_Load {
 }
 
 type ClusterWork_Load struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	NumberOfRequests *uint64                `protobuf:"varint,1,opt,name=number_of_requests,json=numberOfRequests" json:"number_of_requests,omitempty"` // a second
-	RegionLoads      []*ClusterWork_Region  `protobuf:"bytes,5,rep,name=region_loads,json=regionLoads" json:"region_loads,omitempty"`
-	Coprocessors     []*Coprocessor         `protobuf:"bytes,6,rep,name=coprocessors" json:"coprocessors,omitempty"`
-	ReportStartTime  *uint64                `protobuf:"varint,7,opt,name=report_start_time,json=reportStartTime" json:"report_start_time,omitempty"`
-	ReportEndTime    *uint64                `protobuf:"varint,8,opt,name=report_end_time,json=reportEndTime" json:"report_end_time,omitempty"`
-	Tasks            []*ServerTask          `protobuf:"bytes,15,rep,name=tasks" json:"tasks,omitempty"`
+	state            protoimpl.MessageState   `protogen:"open.v1"`
+	NumberOfRequests *uint64                  `protobuf:"varint,1,opt,name=number_of_requests,json=numberOfRequests" json:"number_of_requests,omitempty"` // a second
+	RegionLoads      []*ClusterWork_Region    `protobuf:"bytes,5,rep,name=region_loads,json=regionLoads" json:"region_loads,omitempty"`
+	Coprocessors     []*Coprocessor           `protobuf:"bytes,6,rep,name=coprocessors" json:"coprocessors,omitempty"`
+	ReportStartTime  *uint64                  `protobuf:"varint,7,opt,name=report_start_time,json=reportStartTime" json:"report_start_time,omitempty"`
+	ReportEndTime    *uint64                  `protobuf:"varint,8,opt,name=report_end_time,json=reportEndTime" json:"report_end_time,omitempty"`
+	ReplLoadSource   []*ReplicationLoadSource `protobuf:"bytes,10,rep,name=repl_load_source,json=replLoadSource" json:"repl_load_source,omitempty"`
+	Tasks            []*ServerTask            `protobuf:"bytes,15,rep,name=tasks" json:"tasks,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -660,6 +661,13 @@ func (x *ClusterWork_Load) GetReportEndTime() uint64 {
 	return 0
 }
 
+func (x *ClusterWork_Load) GetReplLoadSource() []*ReplicationLoadSource {
+	if x != nil {
+		return x.ReplLoadSource
+	}
+	return nil
+}
+
 func (x *ClusterWork_Load) GetTasks() []*ServerTask {
 	if x != nil {
 		return x.Tasks
@@ -714,6 +722,9 @@ func (x *ClusterWork_Name) GetValue() []byte {
 type ClusterWork_Region struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	RegionSpecifier    *ClusterWork_Name      `protobuf:"bytes,1,opt,name=region_specifier,json=regionSpecifier" json:"region_specifier,omitempty"`
+	StorefileSizeMb    *uint32                `protobuf:"varint,5,opt,name=storefile_size_mb,json=storefileSizeMb" json:"storefile_size_mb,omitempty"`
+	MemStoreSizeMb     *uint32                `protobuf:"varint,6,opt,name=mem_store_size_mb,json=memStoreSizeMb" json:"mem_store_size_mb,omitempty"`
+	ReadRequestsCount  *uint64                `protobuf:"varint,8,opt,name=read_requests_count,json=readRequestsCount" json:"read_requests_count,omitempty"`
 	WriteRequestsCount *uint64                `protobuf:"varint,9,opt,name=write_requests_count,json=writeRequestsCount" json:"write_requests_count,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -754,6 +765,27 @@ func (x *ClusterWork_Region) GetRegionSpecifier() *ClusterWork_Name {
 		return x.RegionSpecifier
 	}
 	return nil
+}
+
+func (x *ClusterWork_Region) GetStorefileSizeMb() uint32 {
+	if x != nil && x.StorefileSizeMb != nil {
+		return *x.StorefileSizeMb
+	}
+	return 0
+}
+
+func (x *ClusterWork_Region) GetMemStoreSizeMb() uint32 {
+	if x != nil && x.MemStoreSizeMb != nil {
+		return *x.MemStoreSizeMb
+	}
+	return 0
+}
+
+func (x *ClusterWork_Region) GetReadRequestsCount() uint64 {
+	if x != nil && x.ReadRequestsCount != nil {
+		return *x.ReadRequestsCount
+	}
+	return 0
 }
 
 func (x *ClusterWork_Region) GetWriteRequestsCount() uint64 {
@@ -964,7 +996,8 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\rstate_message\x18\x0f \x03(\v2\x1c.hquorum.hbase.ProcedureDataR\fstateMessage\"@\n" +
 	"\rProcedureData\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xb2\b\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x89\n" +
+	"\n" +
 	"\vClusterWork\x12H\n" +
 	"\x0ecluster_status\x18\x01 \x01(\v2!.hquorum.hbase.ClusterWork.StatusR\rclusterStatus\x1a\xab\x01\n" +
 	"\x06Status\x12D\n" +
@@ -979,18 +1012,23 @@ const file_hquorum_hbase_work_proto_rawDesc = "" +
 	"\x06Server\x121\n" +
 	"\x06server\x18\x01 \x01(\v2\x19.hquorum.hbase.ServerNameR\x06server\x12@\n" +
 	"\vserver_load\x18\x02 \x01(\v2\x1f.hquorum.hbase.ClusterWork.LoadR\n" +
-	"serverLoad\x1a\xbf\x02\n" +
+	"serverLoad\x1a\x8f\x03\n" +
 	"\x04Load\x12,\n" +
 	"\x12number_of_requests\x18\x01 \x01(\x04R\x10numberOfRequests\x12D\n" +
 	"\fregion_loads\x18\x05 \x03(\v2!.hquorum.hbase.ClusterWork.RegionR\vregionLoads\x12>\n" +
 	"\fcoprocessors\x18\x06 \x03(\v2\x1a.hquorum.hbase.CoprocessorR\fcoprocessors\x12*\n" +
 	"\x11report_start_time\x18\a \x01(\x04R\x0freportStartTime\x12&\n" +
-	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12/\n" +
+	"\x0freport_end_time\x18\b \x01(\x04R\rreportEndTime\x12N\n" +
+	"\x10repl_load_source\x18\n" +
+	" \x03(\v2$.hquorum.hbase.ReplicationLoadSourceR\x0ereplLoadSource\x12/\n" +
 	"\x05tasks\x18\x0f \x03(\v2\x19.hquorum.hbase.ServerTaskR\x05tasks\x1a\x1c\n" +
 	"\x04Name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\x1a\x86\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x1a\x8d\x02\n" +
 	"\x06Region\x12J\n" +
-	"\x10region_specifier\x18\x01 \x01(\v2\x1f.hquorum.hbase.ClusterWork.NameR\x0fregionSpecifier\x120\n" +
+	"\x10region_specifier\x18\x01 \x01(\v2\x1f.hquorum.hbase.ClusterWork.NameR\x0fregionSpecifier\x12*\n" +
+	"\x11storefile_size_mb\x18\x05 \x01(\rR\x0fstorefileSizeMb\x12)\n" +
+	"\x11mem_store_size_mb\x18\x06 \x01(\rR\x0ememStoreSizeMb\x12.\n" +
+	"\x13read_requests_count\x18\b \x01(\x04R\x11readRequestsCount\x120\n" +
 	"\x14write_requests_count\x18\t \x01(\x04R\x12writeRequestsCount\"\xbc\x01\n" +
 	"\x12MasterCoprocessors\x12O\n" +
 	"\x0ecluster_status\x18\x01 \x01(\v2(.hquorum.hbase.MasterCoprocessors.StatusR\rclusterStatus\x1aU\n" +
@@ -1043,7 +1081,8 @@ var file_hquorum_hbase_work_proto_goTypes = []any{
 	(*SpaceQuotas_Status)(nil),        // 17: hquorum.hbase.SpaceQuotas.Status
 	(*TableName)(nil),                 // 18: hquorum.hbase.TableName
 	(*ServerName)(nil),                // 19: hquorum.hbase.ServerName
-	(*ServerTask)(nil),                // 20: hquorum.hbase.ServerTask
+	(*ReplicationLoadSource)(nil),     // 20: hquorum.hbase.ReplicationLoadSource
+	(*ServerTask)(nil),                // 21: hquorum.hbase.ServerTask
 }
 var file_hquorum_hbase_work_proto_depIdxs = []int32{
 	1,  // 0: hquorum.hbase.GetProceduresResponse.procedure:type_name -> hquorum.hbase.ListedProcedure
@@ -1059,17 +1098,18 @@ var file_hquorum_hbase_work_proto_depIdxs = []int32{
 	11, // 10: hquorum.hbase.ClusterWork.Server.server_load:type_name -> hquorum.hbase.ClusterWork.Load
 	13, // 11: hquorum.hbase.ClusterWork.Load.region_loads:type_name -> hquorum.hbase.ClusterWork.Region
 	5,  // 12: hquorum.hbase.ClusterWork.Load.coprocessors:type_name -> hquorum.hbase.Coprocessor
-	20, // 13: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
-	12, // 14: hquorum.hbase.ClusterWork.Region.region_specifier:type_name -> hquorum.hbase.ClusterWork.Name
-	5,  // 15: hquorum.hbase.MasterCoprocessors.Status.master_coprocessors:type_name -> hquorum.hbase.Coprocessor
-	18, // 16: hquorum.hbase.SpaceQuotas.Table.table_name:type_name -> hquorum.hbase.TableName
-	16, // 17: hquorum.hbase.SpaceQuotas.Table.snapshot:type_name -> hquorum.hbase.SpaceQuotas.Snapshot
-	17, // 18: hquorum.hbase.SpaceQuotas.Snapshot.quota_status:type_name -> hquorum.hbase.SpaceQuotas.Status
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	20, // 13: hquorum.hbase.ClusterWork.Load.repl_load_source:type_name -> hquorum.hbase.ReplicationLoadSource
+	21, // 14: hquorum.hbase.ClusterWork.Load.tasks:type_name -> hquorum.hbase.ServerTask
+	12, // 15: hquorum.hbase.ClusterWork.Region.region_specifier:type_name -> hquorum.hbase.ClusterWork.Name
+	5,  // 16: hquorum.hbase.MasterCoprocessors.Status.master_coprocessors:type_name -> hquorum.hbase.Coprocessor
+	18, // 17: hquorum.hbase.SpaceQuotas.Table.table_name:type_name -> hquorum.hbase.TableName
+	16, // 18: hquorum.hbase.SpaceQuotas.Table.snapshot:type_name -> hquorum.hbase.SpaceQuotas.Snapshot
+	17, // 19: hquorum.hbase.SpaceQuotas.Snapshot.quota_status:type_name -> hquorum.hbase.SpaceQuotas.Status
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_hquorum_hbase_work_proto_init() }

@@ -31,7 +31,8 @@ var links = []link{
 	}},
 	{"R13", []string{"R8"}, nil},
 	{"C4", []string{"R8"}, func(x *evaluation, _, _ Anomaly) bool { return x.excludedClient() != "" }},
-	{"R8", []string{"A1", "A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "S2", "P1"}, nil},
+	{"R8", []string{"A1", "A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "S2", "P1", "P3"}, nil},
+	{"P1", []string{"P3"}, unclaimedIsBehind},
 	{"R13", []string{"A5", "A7", "T1", "T2"}, followsAbort},
 	{"M2", []string{"A2", "A3", "A4", "A5", "A7", "T1", "T2", "T3", "T4", "S1", "P1"}, nil},
 	// Without an abort, a recovery that takes too long has a cause of its own.

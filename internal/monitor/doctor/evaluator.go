@@ -236,7 +236,7 @@ func (r Rule) anomaly(f finding, parent string) Anomaly {
 		Rule: r.ID, Name: r.Name, Severity: cmp.Or(f.severity, r.Severity), Cluster: parent, Subject: f.subject,
 		Summary: clip(f.summary), Message: f.summary + "." + f.detail, Explanation: r.Explanation,
 		Advice: strings.ReplaceAll(cmp.Or(f.advice, r.Advice), "$PARENT", parent),
-		Since:  f.since, Znodes: f.paths(), Urgent: r.check.urgent, Stale: f.stale,
+		Since:  f.since, Znodes: f.paths(), Urgent: r.check.urgent, Stale: f.stale, CauseCluster: f.causeCluster,
 	}
 }
 

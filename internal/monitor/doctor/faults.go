@@ -35,7 +35,7 @@ func faults() []Rule {
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
 				"the region. Flushes wait for compactions, so check that these are turned on and keep up.",
-			check: checkFor(hbasemodel.TooBusy, hbasemodel.OverQuota),
+			check: &check{needs: probes, ifRunning: true, find: rejectedWrites},
 		},
 		{
 			ID: "C8", Name: "scans-wait", Severity: Warning, outage: cannotCause,
@@ -65,6 +65,13 @@ func faults() []Rule {
 			check: checkFor(hbasemodel.CallsSlow),
 		},
 	}
+}
+
+func rejectedWrites(x *evaluation) {
+	if x.probes.Uncounted {
+		x.skip("full memstores", "to find writes that a full memstore rejects, turn on "+textfmt.CountersOption())
+	}
+	x.reportFaults([]hbasemodel.FaultKind{hbasemodel.TooBusy, hbasemodel.OverQuota})
 }
 
 // reportFaults makes one finding for each kind and table.

@@ -51,6 +51,9 @@ func TestHealthyClustersHaveNoFindings(t *testing.T) {
 						if a.Rule == "P6" && len(p.look().Snapshot.Replication.Peers.Rows) > 0 {
 							continue // a notice for every cluster that has peers
 						}
+						if a.Rule == "P8" && a.Subject == "peer peer2" {
+							continue // it was recorded in the state DISABLED
+						}
 						if a.Rule == "L3" && version < "2.6" {
 							continue // these were recorded with the balancer off
 						}

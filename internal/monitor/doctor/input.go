@@ -29,6 +29,8 @@ type Input struct {
 	// Parents are the parent znodes of all clusters of the quorum.
 	Parents []string
 	About   hbasemodel.About
+	// DownSinks has the peers that may replicate to another cluster of this quorum which is down, by their IDs.
+	DownSinks map[string]Sink
 
 	// Sessions, Watches and Traffic were polled from the quorum at the time PolledAt. Each is nil if it is not known,
 	// and Untold then has the reason. The sessions have their roles filled in.
@@ -41,6 +43,14 @@ type Input struct {
 	Silence []string
 	// Restore returns the steps that take the quorum back to a zxid of its history. It is nil if there is no history.
 	Restore func(zxid int64) string
+}
+
+// Sink is a cluster of this quorum that has the parent znode of a peer's cluster key, and no region server.
+type Sink struct {
+	Parent string
+	// Here means that the cluster key is known to name this quorum. Reported means that the cluster has a critical
+	// finding of its own.
+	Here, Reported bool
 }
 
 // MissingReasons has the reasons why parts of an Input are missing.
@@ -71,6 +81,7 @@ const (
 	regionCounts
 	metaRows
 	writeProgress
+	serverReports
 	// readable stands for the znodes that ACLs can hide.
 	readable
 )
@@ -168,6 +179,8 @@ type finding struct {
 	// advice replaces the rule's, unless it is empty.
 	advice string
 	znodes []string
+	// causeCluster is as in Anomaly.
+	causeCluster string
 }
 
 // paths returns the znodes of a finding, without empty paths. Data that the master has reported has no znode.
@@ -390,7 +403,7 @@ func (x *evaluation) readsHidden(rule string) bool {
 		return servers || queues
 	case "P2", "P3":
 		return queues || s.Replication.Peers.Keeping.Hidden
-	case "P6":
+	case "P6", "P8":
 		return s.Replication.Peers.Keeping.Hidden
 	case "L1":
 		return s.Maintenance.Keeping.Hidden

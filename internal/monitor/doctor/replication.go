@@ -10,17 +10,17 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 )
 
-// This file has the rules about replication (P1 to P7), and estimates whether a queue is too long for another server to
+// This file has the rules about replication (P1 to P8), and estimates whether a queue is too long for another server to
 // claim.
+
+const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
 
 // replication returns the rules about peers and their queues (ZKReplicationQueueStorage).
 func replication(t Thresholds) []Rule {
-	const keepPeer = " Keep the peer while the other cluster needs these edits: removing it drops them."
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
@@ -44,13 +44,12 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
-			When: fillIn("A queue of a disabled peer has more than %v WALs, or nothing was shipped from a "+
-				"closed WAL for %v.", t.DisabledWALs, t.StalePosition),
-			Explanation: "WALs pile up in a queue, because its peer is disabled, or because nothing was shipped from " +
-				"the oldest WAL for a long time. They stay in HDFS, and the other cluster falls behind.",
-			Advice: "If the peer was disabled by mistake, run `enable_peer` in `hbase shell`. Otherwise look for " +
-				"ReplicationSource in the log of a region server: is the other cluster up, and do the tables exist " +
-				"there?" + keepPeer,
+			When: fillIn("A peer is over 5 min behind, and is not catching up. If its lag is not known: nothing "+
+				"was shipped from a closed WAL for %v.", t.StalePosition),
+			Explanation: "The other cluster lacks the latest edits, and the WALs that hold them pile up in HDFS.",
+			Advice: "`hquorum replication` shows the queues. Look for ReplicationSource in the log of the region " +
+				"server: is the other cluster up and reachable, and do the tables and their column families exist " +
+				"there? If edits are shipped, but too slowly, check the peer's bandwidth limit." + keepPeer,
 			check: &check{find: stalled},
 		},
 		{
@@ -98,6 +97,15 @@ func replication(t Thresholds) []Rule {
 				"does not report its setting, so there, add " + textfmt.SilenceOption("P7") + " afterwards." + keepPeer,
 			check: &check{find: longQueues},
 		},
+		{
+			ID: "P8", Name: "peer-disabled", Severity: Warning, outage: cannotCause,
+			When: fillIn("A replication peer is disabled. For the first %v, that is a notice.", t.Disabled),
+			Explanation: "Nothing is shipped to a disabled peer. The other cluster falls behind, and HBase keeps " +
+				"all WALs for it in HDFS.",
+			Advice: "Run `enable_peer` in `hbase shell`, and the peer catches up. If it must stay disabled, add " +
+				textfmt.SilenceOption("P8") + ", and watch the free space in HDFS." + keepPeer,
+			check: &check{find: disabledPeers},
+		},
 	}
 }
 
@@ -141,6 +149,14 @@ func (x *evaluation) addBacklogs(
 	}
 }
 
+// peerIf is the result of a pick by peer. It builds the subject only for a queue that is picked.
+func peerIf(picked bool, q *hbasemodel.Queue) (subject string, ok bool) {
+	if !picked {
+		return "", false
+	}
+	return "peer " + q.Peer, true
+}
+
 func unclaimed(x *evaluation) {
 	pick := func(q *hbasemodel.Queue) (string, bool) { return q.Owner, !q.OwnerLives && !x.version3() }
 	x.addBacklogs(pick, func(owner string, b *backlog) string {
@@ -165,7 +181,7 @@ func orphans(x *evaluation) {
 	if n := x.Snapshot.Cluster.Counts; n.PeersUnknown && n.Queues > 0 {
 		x.skip("", "HBase may keep its peers in files, and no master has listed them")
 	}
-	pick := func(q *hbasemodel.Queue) (string, bool) { return "peer " + q.Peer, q.Orphan && !x.version3() }
+	pick := func(q *hbasemodel.Queue) (string, bool) { return peerIf(q.Orphan && !x.version3(), q) }
 	x.addBacklogs(pick, func(peer string, b *backlog) string {
 		wait := "wait"
 		if b.queues == 1 {
@@ -176,32 +192,62 @@ func orphans(x *evaluation) {
 }
 
 func stalled(x *evaluation) {
-	disabled, shipping := map[string]bool{}, map[string]bool{}
-	for _, p := range x.Snapshot.Replication.Peers.Rows {
-		disabled[p.ID] = p.StateOrigin != nil && p.StateOrigin.Err == nil && p.State == payload.PeerDisabled
-		justEnabled := p.StateOrigin != nil && x.recent(p.StateOrigin.Mtime, x.t.StalePosition)
-		shipping[p.ID] = !disabled[p.ID] && !justEnabled
+	peers, unmeasured := x.Snapshot.PeerStatuses(x.Now), map[string]bool{}
+	for i, p := range peers {
+		peer := x.Snapshot.Replication.Peers.Rows[i]
+		switch {
+		case p.Disabled():
+		case p.Stalled:
+			x.add(x.behind(peer, p))
+		case p.LagMs == nil:
+			unmeasured[p.ID] = peer.StateOrigin == nil || !x.recent(peer.StateOrigin.Mtime, x.t.StalePosition)
+		}
 	}
-	grown := func(q *hbasemodel.Queue) (string, bool) {
-		return "peer " + q.Peer, disabled[q.Peer] && q.Size() > x.t.DisabledWALs
+	if len(unmeasured) > 0 && !x.lacks(probes, "the lag") {
+		x.markLacking(serverReports, x.probes.CurrentReports(x.Now) == nil && x.hbaseRuns())
 	}
-	x.addBacklogs(grown, func(peer string, b *backlog) string {
-		return fmt.Sprintf("%s is disabled and has %s", peer, b)
-	})
 	still := func(q *hbasemodel.Queue) (string, bool) {
-		return "peer " + q.Peer, shipping[q.Peer] && q.OwnerLives && x.isStalled(q)
+		return peerIf(q.Closed > 0 && q.OwnerLives && unmeasured[q.Peer] && x.isStalled(q), q)
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
 		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, textfmt.Duration(x.t.StalePosition), b)
 	})
 }
 
+// behind returns the finding for a peer that is not catching up.
+func (x *evaluation) behind(peer *hbasemodel.Peer, p hbasemodel.PeerStatus) finding {
+	f := finding{
+		subject: "peer " + p.ID, aliases: []string{p.ID, p.Server}, znodes: []string{peer.Origin.Path},
+		summary: fmt.Sprintf("Peer %s is %s behind", p.ID, ongoing(millis(*p.LagMs))),
+	}
+	sink, down := x.DownSinks[p.ID]
+	if down {
+		f.znodes = append(f.znodes, sink.Parent)
+	}
+	if sink.Here {
+		f.summary += ", because its cluster " + sink.Parent + " is down"
+		f.advice = "Bring that cluster back, and the peer catches up by itself. `hquorum status --cluster " +
+			textfmt.ShellQuote(sink.Parent) + "` says what is wrong there." + keepPeer
+		if sink.Reported {
+			f.causeCluster = sink.Parent
+		}
+		return f
+	}
+	f.summary += ", and is not catching up"
+	f.detail = " The queue at " + short(p.Server) + " is furthest behind."
+	if down {
+		f.detail += " The peer may be this quorum's cluster " + sink.Parent + ", which is down."
+	}
+	return f
+}
+
 // isStalled reports whether a queue has a WAL that was closed long ago, and from which nothing is being shipped. An
 // open WAL proves nothing, because it may have no new edits. With MultiWAL, each group has an open one.
 func (x *evaluation) isStalled(q *hbasemodel.Queue) bool {
-	claimed := len(q.RecoveredFrom) > 0 // then all its WALs are closed
-	if q.Backlog != nil {
-		return (claimed || q.Size() > 1) && millis(q.Backlog.LagMs) >= x.t.StalePosition
+	old := func(t time.Time) bool { return !x.recent(t, x.t.StalePosition) }
+	claimed := len(q.RecoveredFrom) > 0 // then all its WALs are closed, and their znodes date from the claim
+	if !claimed && !old(q.WaitingSince) {
+		return false
 	}
 	groups := map[string][]hbasemodel.WAL{}
 	for _, w := range q.WALs {
@@ -209,13 +255,45 @@ func (x *evaluation) isStalled(q *hbasemodel.Queue) bool {
 		groups[name.Group] = append(groups[name.Group], w)
 	}
 	for _, wals := range groups {
-		rolled := len(wals) > 1 && !x.recent(wals[1].Origin.Ctime, x.t.StalePosition) ||
-			len(wals) == 1 && q.Unlisted > 0
-		if (claimed || rolled) && !x.recent(wals[0].Origin.Mtime, x.t.StalePosition) {
+		first := wals[0]
+		rolled := len(wals) == 1 && q.Unlisted > 0 ||
+			len(wals) > 1 && (old(wals[1].Origin.Ctime) || claimed && old(cmp.Or(wals[1].Created, x.Now)))
+		if rolled && old(cmp.Or(first.Shipped, first.Origin.Mtime)) || claimed && old(first.Origin.Mtime) {
 			return true
 		}
 	}
 	return false
+}
+
+// unclaimedIsBehind reports whether the queue that is furthest behind is one that no server has claimed.
+func unclaimedIsBehind(x *evaluation, cause, effect Anomaly) bool {
+	return slices.ContainsFunc(x.Snapshot.PeerStatuses(x.Now), func(p hbasemodel.PeerStatus) bool {
+		return effect.Subject == "peer "+p.ID && hasSubject(cause, p.Server)
+	})
+}
+
+func disabledPeers(x *evaluation) {
+	for i, p := range x.Snapshot.PeerStatuses(x.Now) {
+		if !p.Disabled() {
+			continue
+		}
+		state := x.Snapshot.Replication.Peers.Rows[i].StateOrigin
+		f := finding{
+			subject: "peer " + p.ID, aliases: []string{p.ID}, summary: "Peer " + p.ID + " is disabled",
+			since: state.Mtime, severity: Info, znodes: []string{state.Path},
+		}
+		lasted := x.Now.Sub(state.Mtime)
+		if state.Mtime.IsZero() { // the peers are kept in files
+			lasted = millis(*cmp.Or(p.LagMs, new(int64)))
+		}
+		if lasted >= x.t.Disabled {
+			f.severity, f.summary = Warning, "Peer "+p.ID+" has been disabled for "+ongoing(lasted)
+		}
+		if p.WALs != nil && *p.WALs > 0 {
+			f.detail = " " + count(*p.WALs, "WAL waits", "WALs wait") + " for it."
+		}
+		x.add(f)
+	}
 }
 
 func claimedOften(x *evaluation) {
@@ -236,9 +314,8 @@ func (x *evaluation) version3() bool {
 }
 
 func leftBehind(x *evaluation) {
-	all := func(q *hbasemodel.Queue) (string, bool) {
-		return x.path("replication/rs"), x.version3() && q.Backlog == nil
-	}
+	subject := x.path("replication/rs")
+	all := func(q *hbasemodel.Queue) (string, bool) { return subject, x.version3() && q.Backlog == nil }
 	x.addBacklogs(all, func(path string, b *backlog) string {
 		return fmt.Sprintf("HBase 3 runs, and %s still holds %s", path, b)
 	})
@@ -250,7 +327,7 @@ func needQuorum(x *evaluation) {
 		return
 	}
 	f := finding{subject: x.path("replication/peers"), znodes: []string{x.path("replication/peers")}}
-	f.summary = fmt.Sprintf("%s: region servers abort when the whole quorum is down for 20 s",
+	f.summary = fmt.Sprintf("With %s, the region servers tolerate 20 s without the quorum",
 		count(len(peers), "replication peer", "replication peers"))
 	x.add(f)
 }

@@ -29,8 +29,8 @@ func TestRules(t *testing.T) {
 		}
 	}
 	const want = "M1 M2 M3 M4 M5 M6 M7 M8 M9 R1 R2 R3 R4 R5 R6 R7 R8 R9 R10 R11 R12 R13 A1 A2 A3 A4 A5 A6 A7 " +
-		"C1 C2 C3 C4 C5 C6 C7 C8 C9 C10 T1 T2 T3 T4 T5 T6 T7 D1 S1 S2 P1 P2 P3 P4 P5 P6 P7 B1 B2 B3 B4 L1 L2 L3 " +
-		"Z1 Z2 Z3"
+		"C1 C2 C3 C4 C5 C6 C7 C8 C9 C10 T1 T2 T3 T4 T5 T6 T7 D1 S1 S2 P1 P2 P3 P4 P5 P6 P7 P8 B1 B2 B3 B4 L1 L2 " +
+		"L3 Z1 Z2 Z3"
 	if got := strings.Join(ids, " "); got != want {
 		t.Errorf("rules %s", got)
 	}
@@ -47,12 +47,14 @@ func TestDescriptionsHaveTheDelayInMilliseconds(t *testing.T) {
 
 func TestRulesSayWhetherTheyCauseOutages(t *testing.T) {
 	for _, r := range append(Rules(), MemberRules()...) {
-		explains := slices.ContainsFunc(links, func(l link) bool { return l.cause == r.ID })
+		explains := slices.ContainsFunc(links, func(l link) bool {
+			return l.cause == r.ID && slices.ContainsFunc(l.effects, CanCauseOutage)
+		})
 		switch {
 		case r.outage == 0:
 			t.Errorf("%s does not say whether it can cause an outage; want canCause or cannotCause", r.ID)
 		case (explains || r.Severity == Critical) && !CanCauseOutage(r.ID):
-			t.Errorf("%s is critical or explains other findings, but has cannotCause; want canCause", r.ID)
+			t.Errorf("%s is critical or explains an outage, but has cannotCause; want canCause", r.ID)
 		}
 	}
 }

@@ -60,10 +60,10 @@ type Thresholds struct {
 	// Unclaimed is how long queues of a dead server may wait for another (P1),
 	// Orphaned how long queues may outlive their peer (P2).
 	Unclaimed, Orphaned time.Duration
-	// DisabledWALs is how many WALs a queue of a disabled peer may hold,
-	// StalePosition how long a closed WAL of a queue may stand still (P3).
-	DisabledWALs  int
+	// StalePosition is how long a closed WAL may stand still if the peer's lag is not known (P3).
 	StalePosition time.Duration
+	// Disabled is how long a disabled peer is only a notice (P8).
+	Disabled time.Duration
 	// Claims is how often a queue may have been handed on (P4).
 	Claims int
 
@@ -110,7 +110,7 @@ func DefaultThresholds() Thresholds {
 		SplitTask: 10 * time.Minute, Barrier: 5 * time.Minute, DeadWorker: 30 * time.Second, Rescans: 100,
 
 		Unclaimed: 5 * time.Minute, Orphaned: time.Minute,
-		DisabledWALs: 5, StalePosition: 30 * time.Minute, Claims: 3,
+		StalePosition: 30 * time.Minute, Disabled: time.Hour, Claims: 3,
 
 		Buffer: 0xfffff, ListingWarning: 0.5, ListingCritical: 0.8, EphemeralsShare: 0.5,
 		ZnodeBytes: 256 << 10, SessionWatches: 10_000, Watches: 500_000, ConnectionShare: 0.8, Openings: 60,

@@ -29,7 +29,8 @@ type cluster struct {
 	masterKnows map[payload.ServerName]bool
 	regionCheck regionCheck
 	writes      writeCheck
-	// coprocessors comes from the last reading of the write check.
+	// digest and coprocessors come from the last reading of the write check.
+	digest       digest
 	coprocessors coprocessors
 	// overdueServer is the address of a server that is slow to answer the reads of an inspection, or "".
 	overdueServer string
@@ -232,10 +233,10 @@ func (c *cluster) buildResults() {
 	p := &hbasemodel.Probes{
 		Master: c.master, Census: c.regionCheck.result, Strays: c.regionCheck.strays,
 		Unread: c.regionCheck.unreadReason, Hung: c.writes.hung, HungUnknown: c.writes.unknownReason,
-		Answered: c.answeredSince(),
+		Answered: c.answeredSince(), Uncounted: !c.mayReadCounters,
 	}
 	if c.masterAnswers() {
-		p.Requests = c.writes.requests
+		p.Reports = c.digest.result
 	}
 	if c.overdueServer != "" && p.Census != nil {
 		p.Census = new(*p.Census)

@@ -27,11 +27,13 @@ func TestDefaultChecksOnlyReadSamples(t *testing.T) {
 		w.raise("exceptions")
 		time.Sleep(2 * time.Minute)
 		w.expectVerdict(allWell)
-		w.expectOmitted("lookout.Options.Counters is off")
+		w.uncounted = false // so that the diagnosis shows what is skipped
+		w.expect(0, "skipped C7: to find writes that a full memstore rejects, turn on lookout.Options.Counters")
+		w.uncounted = true
 		w.expectCalls("rs1 web", 0, 0)
 		w.expectCalls("rs1 Mutate", 0, 0)
 		w.expectOnlySamples(2 * time.Minute)
-		if got := w.snapshot(0).Probes.Requests[w.servers[1].String()]; got != 1 {
+		if got := *w.snapshot(0).Probes.Reports.Servers[w.servers[1].String()].Requests; got != 1 {
 			t.Errorf("got %d requests a second, want the 1 that the master reports", got)
 		}
 		w.blockWriteHandlers()

@@ -9,6 +9,9 @@
 // One run of a check or of an inspection is called a reading. Separately, WatchAborts finds out why region servers have
 // exited (aborts.go).
 //
+// The write check reads the servers' reports to the master. Those also show the load of servers, tables and regions,
+// and the lag of replication (reports.go).
+//
 // Run visits the servers periodically. It promises that
 //   - it only reads, asks for no value of a user's table, and keeps no row key of one;
 //   - it runs no coprocessor but HBase's own, except in the master's hooks for the cluster's status;

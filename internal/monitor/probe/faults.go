@@ -11,7 +11,6 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
-	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
 // This file turns the results of visits and inspections into faults: ways in which a region server fails its clients
@@ -141,9 +140,6 @@ func (c *cluster) faults(leftAlone map[string]string) (all []hbasemodel.ServerFa
 		first := slices.MinFunc(unchecked, func(a, b *target) int { return compareNames(a.name, b.name) })
 		gaps = append(gaps, fmt.Sprintf("failing calls on %s: %s",
 			andMore(first.name.Address(), len(unchecked)), first.inspection.omitted))
-	}
-	if !c.mayReadCounters {
-		gaps = append(gaps, "rejected writes: "+textfmt.CountersOption()+" is off")
 	}
 	return all, strings.Join(gaps, "; ")
 }

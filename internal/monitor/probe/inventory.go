@@ -187,11 +187,12 @@ func (i *masterQuery) queues(ctx context.Context) []*hbasemodel.Queue {
 			q := &hbasemodel.Queue{
 				Name: s.Peer, Owner: server.String(), OwnerLives: true, Peer: s.Peer, WALs: []hbasemodel.WAL{},
 				Backlog: &hbasemodel.Backlog{WALs: int(s.WALs), LagMs: int64(s.LagMs)},
+				Closed:  max(int(s.WALs)-1, 0),
 			}
 			// The id is peer-owner, and peer-owner/source for the queue of a dead server (ReplicationQueueId).
 			_, source, _ := strings.Cut(s.Queue, "/")
 			if dead, err := payload.ParseServerName(source); err == nil {
-				q.Name, q.RecoveredFrom = s.Peer+"-"+source, []payload.ServerName{dead}
+				q.Name, q.RecoveredFrom, q.Closed = s.Peer+"-"+source, []payload.ServerName{dead}, q.Size()
 			}
 			rows = append(rows, q)
 		}

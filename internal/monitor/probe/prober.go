@@ -65,6 +65,9 @@ type Options struct {
 	RPC hbaserpc.Options
 	// Counters allows reading /jmx, which resets a region server's histograms.
 	Counters bool
+	// Readings is how often Once reads the servers' reports without a check: once for the load of servers and the lag
+	// of replication, and twice for the requests of regions.
+	Readings int
 	// Changed, if set, is called after the Prober has updated the Model.
 	Changed func()
 	Log     zerolog.Logger
@@ -225,6 +228,7 @@ func (p *Prober) Once(ctx context.Context, timeout time.Duration, wanted Wanted)
 		}
 	}
 	p.checkOnce(ctx, checked)
+	p.readReports(ctx)
 	for _, c := range p.clusters {
 		for _, t := range c.targets {
 			if t.lastVisitAt.IsZero() {

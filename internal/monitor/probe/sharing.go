@@ -130,7 +130,7 @@ func (s *coordinator) lead(p *Prober, now time.Time) {
 			continue
 		}
 		last := c.probes
-		c.master = last.Master
+		c.master, c.digest = last.Master, digest{result: last.Reports}
 		c.regionCheck = regionCheck{
 			schedule: c.regionCheck.schedule, result: last.Census, strays: last.Strays, unreadReason: last.Unread,
 		}

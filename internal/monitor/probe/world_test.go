@@ -522,7 +522,7 @@ func (w *world) diagnosis(member int) string {
 		}
 	}
 	for _, n := range report.NotExamined {
-		if strings.ContainsAny(n.Rule[:1], "AC") && n.Rule != w.maySkip {
+		if strings.ContainsAny(n.Rule[:1], "AC") && n.Rule != w.maySkip && (n.Rule != "C7" || !w.uncounted) {
 			lines = append(lines, "skipped "+n.Rule+": "+n.Reason)
 		}
 	}

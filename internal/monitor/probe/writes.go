@@ -28,8 +28,6 @@ type writeCheck struct {
 	servers       map[payload.ServerName]writeProgress
 	hung          []hbasemodel.HungWrites
 	unknownReason string
-	// requests differs in every reading, so it does not count as a change. It is published with the next other change.
-	requests map[string]int
 }
 
 // serverWrites is the working copy of one region server's state during a reading.
@@ -113,9 +111,10 @@ func (w *writeCheck) hungSince(server payload.ServerName) time.Time {
 }
 
 // writesReading returns the next reading of the writes, or nil if the master cannot provide one now. The same reports
-// show the coprocessors.
+// show the coprocessors, the load and the lag of replication.
 func (p *Prober) writesReading(c *cluster) reading {
-	if !c.masterAnswers() || c.master.Version == "" && c.master.Readiness.State != hbasemodel.MasterReady {
+	in, before := c.reportsRequest(), c.digest
+	if in == nil {
 		return nil
 	}
 	was, master, silent, readers := c.writes, c.master, c.serversWhere((*target).isSilent), p.readers(c)
@@ -125,28 +124,19 @@ func (p *Prober) writesReading(c *cluster) reading {
 			all[name] = was.serverWrites(t)
 		}
 	}
-	option := hbaserpc.StatusLiveServers
-	if isAtLeast(master.Version, 2, 5) {
-		option = hbaserpc.StatusTasks
-	}
-	in := &hbaserpc.GetClusterStatusRequest{Options: []hbaserpc.StatusOption{option}}
-	if !c.budget.allows("GetClusterStatus", in) {
-		return nil
-	}
 	return func(ctx context.Context) func() {
-		var out pb.ClusterWork
-		if err := c.callMaster(ctx, master.Server, "GetClusterStatus", in, protoMessage{&out}); err != nil {
+		reports, summary, err := p.fetchReports(ctx, c, master, in, before)
+		if err != nil {
 			return func() {
-				c.writes.requests = nil
+				c.recordDigest(summary)
 				c.setHung(nil, fmt.Sprintf("the master does not report the servers' writes: %.200s", err))
 			}
 		}
-		reports := out.GetClusterStatus().GetLiveServers()
 		readers.coprocessors = readers.coprocessors.update(reports,
 			func() tableCoprocessors { return c.describeTables(ctx, master) },
 			func(servers []payload.ServerName) []serverConfig { return p.readConfigs(ctx, c.caller, all, servers) })
 		var reported, suspects []*serverWrites
-		regions, requests := 0, map[string]int{}
+		regions := 0
 		for _, report := range reports {
 			load, s := report.ServerLoad, all[serverName(report.Server)]
 			regions += len(load.GetRegionLoads())
@@ -154,7 +144,6 @@ func (p *Prober) writesReading(c *cluster) reading {
 				continue
 			}
 			delete(all, s.name)
-			requests[s.name.String()] = int(load.GetNumberOfRequests())
 			reported = append(reported, s)
 			s.read(load, silent[s.name])
 			if s.isSuspect() {
@@ -168,7 +157,8 @@ func (p *Prober) writesReading(c *cluster) reading {
 			}
 		}
 		return func() {
-			c.writes.regions, c.writes.requests = regions, requests
+			c.writes.regions = regions
+			c.recordDigest(summary)
 			c.recordWrites(reported)
 			c.recordCoprocessors(readers.coprocessors, p.meta(c))
 		}

@@ -2,6 +2,8 @@ package report
 
 import (
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
@@ -9,7 +11,8 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
-// This file prepares the current verdict for a screen: its name, its findings grouped by cause, and the region counts.
+// This file prepares the current verdict for a screen: its name, its findings grouped by cause, the region counts, and
+// the state of replication.
 
 // Problem is a finding together with the findings that it has caused.
 type Problem struct {
@@ -83,4 +86,24 @@ func RegionStates(n *hbasemodel.RegionCounts) []RegionState {
 		states = append(states, RegionState{"overlapping", n.Overlapping, doctor.Critical})
 	}
 	return states
+}
+
+// Replication says in a few words whether a peer keeps up, such as "enabled, 9 min behind, 3 WALs waiting".
+func Replication(p hbasemodel.PeerStatus) string {
+	var parts []string
+	if p.State != nil {
+		parts = append(parts, strings.ToLower(p.State.String()))
+	}
+	switch {
+	case p.LagMs == nil:
+		parts = append(parts, "lag not known")
+	case *p.LagMs >= 1000:
+		parts = append(parts, textfmt.Duration(time.Duration(*p.LagMs)*time.Millisecond)+" behind")
+	case !p.Disabled():
+		parts = append(parts, "up to date")
+	}
+	if p.WALs != nil && *p.WALs > 0 {
+		parts = append(parts, textfmt.Count(*p.WALs, "WAL", "WALs")+" waiting")
+	}
+	return strings.Join(parts, ", ")
 }

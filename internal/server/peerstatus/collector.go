@@ -61,6 +61,8 @@ type Options struct {
 	Loads func(since time.Time) ([]sourceapi.Load, error)
 	// Absences returns when this server served no client since the given time.
 	Absences func(since time.Time) []incident.Absence
+	// Reports returns the current reports of a cluster's region servers, or nil.
+	Reports func(parent string) *hbasemodel.Reports
 	// Routes holds extra handlers, which other members call with Each.
 	Routes map[string]http.Handler
 }

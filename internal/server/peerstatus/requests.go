@@ -82,6 +82,7 @@ func (c *Collector) serve(ctx context.Context) {
 	}))
 	mux.HandleFunc(treePath, c.serveTree)
 	mux.HandleFunc(absencesPath, c.serveAbsences)
+	mux.HandleFunc(regionsPath, c.serveRegionLoads)
 	mux.Handle(trafficPath, jsonHandler(c.o.Own.Traffic))
 	mux.Handle(watchesPath, jsonHandler(c.o.Own.Watches))
 	mux.HandleFunc(watchersPath, c.serveWatchers)
@@ -332,6 +333,27 @@ func (c *Collector) serveWatchers(w http.ResponseWriter, r *http.Request) {
 		own, err := sourceapi.ListWatches(ctx, c.o.Own, f)
 		return own.Rows, err
 	}).ServeHTTP(w, r)
+}
+
+const regionsPath = "/regions"
+
+// RegionLoads implements monitor.PeerStatus.
+func (c *Collector) RegionLoads(ctx context.Context, parent, server string) []*hbasemodel.RegionLoad {
+	query := url.Values{"cluster": {parent}, "server": {server}}
+	for _, rows := range askAll[[]*hbasemodel.RegionLoad](ctx, c, regionsPath+"?"+query.Encode()) {
+		if rows != nil {
+			return rows
+		}
+	}
+	return nil
+}
+
+func (c *Collector) serveRegionLoads(w http.ResponseWriter, r *http.Request) {
+	var rows []*hbasemodel.RegionLoad
+	if reports := c.o.Reports(r.FormValue("cluster")); reports != nil {
+		rows = reports.Regions[r.FormValue("server")]
+	}
+	_ = json.NewEncoder(w).Encode(rows) // the caller may have gone
 }
 
 const absencesPath = "/absences"

@@ -54,7 +54,7 @@ type cachedGrid struct {
 	several    bool
 	whyNoTimes string
 	census     *hbasemodel.Census
-	requests   map[string]int
+	reports    *hbasemodel.Reports
 	troubles   map[string]serverstate.Trouble
 	meta       *hbasemodel.MetaLocation
 	html       template.HTML
@@ -63,7 +63,7 @@ type cachedGrid struct {
 func (k cachedGrid) same(o cachedGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
 		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
-		maps.Equal(k.requests, o.requests) &&
+		k.reports == o.reports &&
 		k.addresses == o.addresses && k.several == o.several && k.whyNoTimes == o.whyNoTimes
 }
 
@@ -79,10 +79,7 @@ func (v *pageView) Grid() (template.HTML, error) {
 	now := cachedGrid{
 		rows: v.Snapshot.RegionServers.Rows, missing: serverstate.Missing(v.Snapshot, v.now), several: v.Several(),
 		whyNoTimes: v.whyNoSessionTimes(), census: v.Census(), troubles: v.Troubles(),
-		meta: serverstate.Meta(v.Snapshot),
-	}
-	if now.census != nil { // otherwise the figures may be old
-		now.requests = v.Snapshot.Probes.Requests
+		meta: serverstate.Meta(v.Snapshot), reports: v.Snapshot.Probes.CurrentReports(v.now),
 	}
 	var servers []serverstate.Placement
 	for _, r := range now.rows {
@@ -185,8 +182,8 @@ func (k cachedGrid) tiles() []tile {
 		} else {
 			t.Trouble = string(k.troubles[r.Name])
 			t.Meta = k.meta != nil && k.meta.Server == r.Server
-			if n, known := k.requests[r.Name]; known && t.Trouble == "" {
-				t.Requests = textfmt.Number(n) + " req/s"
+			if k.reports != nil && k.reports.Servers[r.Name].Requests != nil && t.Trouble == "" {
+				t.Requests = textfmt.Number(int(*k.reports.Servers[r.Name].Requests)) + " req/s"
 			}
 			if n := r.Counted(k.census).Regions; n != nil {
 				t.Regions, t.Idle = textfmt.Count(*n, "region", "regions"), *n == 0

@@ -158,7 +158,11 @@ func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
 		const page, green = "/tables?q=table00000", "cause good"
 		r.shows(page, "not checked")
 		r.hides(page, green)
-		r.probe(func(p *hbasemodel.Probes) { p.Requests = map[string]int{sourcetest.Server(1).String(): 1234} })
+		r.probe(func(p *hbasemodel.Probes) {
+			p.Reports = &hbasemodel.Reports{Expires: p.Census.Expires, Servers: map[string]hbasemodel.Load{
+				sourcetest.Server(1).String(): {Requests: new(1234.0)},
+			}}
+		})
 		r.shows(page, green)
 		r.shows("/", ">1,234 req/s<")
 		r.probe(func(p *hbasemodel.Probes) {

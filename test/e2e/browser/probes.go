@@ -23,12 +23,12 @@ func (s *Stage) probe(outage bool) {
 				Procedures: &hbasemodel.MasterProcedures{},
 			},
 		}
-		p.Requests = map[string]int{}
+		p.Reports = &hbasemodel.Reports{At: now, Expires: p.Census.Expires, Servers: map[string]hbasemodel.Load{}}
 		for n, r := range seen.RegionServers.Rows {
 			if n != 2 {
 				p.Census.Servers[r.Name] = 97 + n%7
 				p.Census.Counts.Open += p.Census.Servers[r.Name]
-				p.Requests[r.Name] = 900 + 137*(n%11)
+				p.Reports.Servers[r.Name] = hbasemodel.Load{Requests: new(float64(900 + 137*(n%11)))}
 			}
 		}
 		if outage {
