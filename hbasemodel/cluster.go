@@ -29,7 +29,7 @@ type cluster struct {
 	accesses map[Access]int
 	hidden   map[string]int      // by the entry of Cluster.Hidden
 	closed   map[znodes.Kind]int // znodes that a client without a login may not read
-	largest  largest             // the zero value: to be looked for anew
+	largest  largest
 
 	backups     *rowCache[Master]
 	servers     *rowCache[RegionServer]

@@ -43,34 +43,44 @@ type listing struct {
 	bytes    int64
 }
 
-// largest is what Sizes shows, and from which size on a change may change it.
+// largest holds the longest listings and the largest znodes, by path below the parent.
 type largest struct {
-	Sizes
-	leastListing, leastData int64
+	listings, data ranking
+	view           *Sizes // nil if it must be rebuilt
 }
 
-// resize counts a znode in the list of its parent, or out of it, and drops what is
-// largest if that may have changed.
+// resize counts a znode in the list of its parent, or out of it, and updates what is largest.
 func (c *cluster) resize(rel string, old, n *node) {
 	was, is := length(old), length(n)
-	stale := was != is && max(was, is) >= c.largest.leastData
+	if c.nodes[rel] == nil { // the backlog keeps no data
+		is = 0
+	}
+	changed := c.largest.data.update(rel, was, is)
 	if (old == nil) != (n == nil) && rel != "" {
 		parent, by := above(rel), 1
 		if n == nil {
 			by = -1
 		}
 		l := c.listings[parent]
-		before := l.bytes
+		before := l.reply()
 		l.children += by
 		l.bytes += int64(by * (perName + len(base(rel))))
 		if c.listings[parent] = l; l.children == 0 {
 			delete(c.listings, parent)
 		}
-		stale = stale || max(before, l.bytes)+emptyListing >= c.largest.leastListing
+		changed = c.largest.listings.update(parent, before, l.reply()) || changed
 	}
-	if stale {
-		c.largest = largest{}
+	if changed {
+		c.largest.view = nil
 	}
+}
+
+// reply returns the size of the reply that lists the children, or 0 if there are none.
+func (l listing) reply() int64 {
+	if l.children == 0 {
+		return 0
+	}
+	return emptyListing + l.bytes
 }
 
 func length(n *node) int64 {
@@ -80,36 +90,34 @@ func length(n *node) int64 {
 	return int64(n.origin.Length)
 }
 
-// sizes looks at every znode if one of the largest has changed.
 func (c *cluster) sizes(o Observed) *Sizes {
-	if c.largest.Listings == nil {
-		c.findLargest()
+	if c.largest.view == nil {
+		c.largest.view = c.findLargest()
 	}
-	v := c.largest.Sizes
+	v := *c.largest.view
 	v.Observed = o
 	return &v
 }
 
-func (c *cluster) findLargest() {
-	listings, leastListing := top(func(add func(string, int64)) {
+func (c *cluster) findLargest() *Sizes {
+	listings := c.largest.listings.top(func(add func(string, int64)) {
 		for rel, l := range c.listings {
-			add(rel, emptyListing+l.bytes)
+			add(rel, l.reply())
 		}
 	})
-	data, leastData := top(func(add func(string, int64)) {
+	data := c.largest.data.top(func(add func(string, int64)) {
 		for rel, n := range c.nodes {
-			if n.origin.Length > 0 {
-				add(rel, length(n))
-			}
+			add(rel, length(n))
 		}
 	})
-	c.largest = largest{Sizes{Listings: []Listing{}, Largest: []ZnodeSize{}}, leastListing, leastData}
-	for _, z := range listings {
-		c.largest.Listings = append(c.largest.Listings, Listing{c.path(z.Path), c.listings[z.Path].children, z.Bytes})
+	v := &Sizes{Listings: make([]Listing, len(listings)), Largest: make([]ZnodeSize, len(data))}
+	for i, z := range listings {
+		v.Listings[i] = Listing{c.path(z.Path), c.listings[z.Path].children, z.Bytes}
 	}
-	for _, z := range data {
-		c.largest.Largest = append(c.largest.Largest, ZnodeSize{c.path(z.Path), z.Bytes})
+	for i, z := range data {
+		v.Largest[i] = ZnodeSize{c.path(z.Path), z.Bytes}
 	}
+	return v
 }
 
 // path gives the path from the top.
@@ -120,24 +128,44 @@ func (c *cluster) path(rel string) string {
 	return c.parent + "/" + rel
 }
 
-// top gives the largest of what all adds, those of one size by path, and the size that one
-// must have to be among them, 0 while there are few.
-func top(all func(add func(path string, bytes int64))) (rows []ZnodeSize, least int64) {
-	cut := func() {
-		slices.SortFunc(rows, func(a, b ZnodeSize) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Path, b.Path)) })
-		if len(rows) >= mostSizes {
-			rows = rows[:mostSizes]
-			least = rows[mostSizes-1].Bytes
-		}
+// ranking keeps the largest of many sizes as they change. It keeps more than top returns, so that it seldom has to look
+// at all of them again.
+type ranking struct {
+	// rows are the first ones by largerFirst, without a gap. They are all that there are if complete is set.
+	rows     []ZnodeSize
+	complete bool
+}
+
+func largerFirst(a, b ZnodeSize) int {
+	if a.Bytes != b.Bytes {
+		return cmp.Compare(b.Bytes, a.Bytes)
 	}
-	all(func(path string, bytes int64) {
-		if bytes < least {
-			return
-		}
-		if rows = append(rows, ZnodeSize{path, bytes}); len(rows) >= 8*mostSizes {
-			cut()
-		}
-	})
-	cut()
-	return rows, least
+	return cmp.Compare(a.Path, b.Path)
+}
+
+// update changes a size, and reports whether that changes the result of top. A size of 0 does not count.
+func (r *ranking) update(path string, was, is int64) (changed bool) {
+	if was == is {
+		return false
+	}
+	if at, found := slices.BinarySearchFunc(r.rows, ZnodeSize{path, was}, largerFirst); found {
+		r.rows, changed = slices.Delete(r.rows, at, at+1), at < mostSizes
+	}
+	at, _ := slices.BinarySearchFunc(r.rows, ZnodeSize{path, is}, largerFirst)
+	if is == 0 || at == len(r.rows) && !r.complete {
+		return changed
+	}
+	if r.rows = slices.Insert(r.rows, at, ZnodeSize{path, is}); len(r.rows) > 2*mostSizes {
+		r.rows, r.complete = r.rows[:2*mostSizes], false
+	}
+	return changed || at < mostSizes
+}
+
+// top returns the largest sizes. If it has too few left, it calls all, which must add every size.
+func (r *ranking) top(all func(add func(path string, bytes int64))) []ZnodeSize {
+	if len(r.rows) < mostSizes && !r.complete {
+		*r = ranking{complete: true}
+		all(func(path string, bytes int64) { r.update(path, 0, bytes) })
+	}
+	return r.rows[:min(len(r.rows), mostSizes)]
 }
