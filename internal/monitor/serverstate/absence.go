@@ -30,12 +30,12 @@ func missedFor(l *hbasemodel.Leaver) time.Duration {
 
 // Missing returns the region servers that are down and still expected, the latest first.
 func Missing(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
-	return slices.DeleteFunc(expected(s, now), isMaster)
+	return expected(absent(s, regionServers), now)
 }
 
 // MissingMasters is like Missing, for active and backup masters.
 func MissingMasters(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
-	return slices.DeleteFunc(expected(s, now), func(l *hbasemodel.Leaver) bool { return !isMaster(l) })
+	return expected(absent(s, allMasters), now)
 }
 
 func isMaster(l *hbasemodel.Leaver) bool {
@@ -43,15 +43,17 @@ func isMaster(l *hbasemodel.Leaver) bool {
 }
 
 // expected returns the absent servers that should come back: those that were not drained, and did not leave long ago.
-func expected(s *hbasemodel.Snapshot, now time.Time) []*hbasemodel.Leaver {
-	return slices.DeleteFunc(Absent(s), func(l *hbasemodel.Leaver) bool {
+func expected(absent []*hbasemodel.Leaver, now time.Time) []*hbasemodel.Leaver {
+	return slices.DeleteFunc(absent, func(l *hbasemodel.Leaver) bool {
 		return l.Drained || now.Sub(l.Left) >= missedFor(l)
 	})
 }
 
 // Absent returns the servers that have left since HBase's last start, and are neither back, replaced nor cleared. The
 // latest is first. There are none while HBase is shut down.
-func Absent(s *hbasemodel.Snapshot) (all []*hbasemodel.Leaver) {
+func Absent(s *hbasemodel.Snapshot) []*hbasemodel.Leaver { return absent(s, regionServers|allMasters) }
+
+func absent(s *hbasemodel.Snapshot, of roles) (all []*hbasemodel.Leaver) {
 	if s.Cluster.HasHBase() && !s.Cluster.Up {
 		return nil
 	}
@@ -59,9 +61,8 @@ func Absent(s *hbasemodel.Snapshot) (all []*hbasemodel.Leaver) {
 	if s.Probes != nil && s.Probes.Master != nil {
 		cleared = s.Probes.Master.Cleared
 	}
-	down := Down(s)
-	for _, l := range s.Departures.Rows {
-		if down[l] && !l.Left.Before(s.Cluster.UpSince) && !slices.Contains(cleared, l.Server) {
+	for _, l := range down(s, of) {
+		if !l.Left.Before(s.Cluster.UpSince) && !slices.Contains(cleared, l.Server) {
 			all = append(all, l)
 		}
 	}
@@ -119,11 +120,19 @@ func locationOf(s payload.ServerName, role hbasemodel.Role) location {
 	return location{strings.ToLower(s.Host), int(s.Port), role != hbasemodel.RoleRegionServer}
 }
 
-// move is a departure that frees a location or, if left is nil, an arrival at a free location.
-type move struct {
-	when time.Time
-	at   location
-	left *hbasemodel.Leaver
+// roles selects masters, region servers or both. One kind never replaces the other.
+type roles uint8
+
+const (
+	regionServers roles = 1 << iota
+	allMasters
+)
+
+func (r roles) has(role hbasemodel.Role) bool {
+	if role == hbasemodel.RoleRegionServer {
+		return r&regionServers != 0
+	}
+	return r&allMasters != 0
 }
 
 // Down returns the last departure of each server that is neither back nor replaced.
@@ -132,97 +141,178 @@ type move struct {
 // other server that is down, unless its predecessor was still expected back when that one left. A master replaces only
 // a master on its own host.
 func Down(s *hbasemodel.Snapshot) map[*hbasemodel.Leaver]bool {
-	if len(s.Departures.Rows) == 0 {
+	all := map[*hbasemodel.Leaver]bool{}
+	for _, l := range down(s, regionServers|allMasters) {
+		all[l] = true
+	}
+	return all
+}
+
+// down is Down for some roles, the latest first. A replay of the history calls it a thousand times.
+func down(s *hbasemodel.Snapshot, of roles) (all []*hbasemodel.Leaver) {
+	if !slices.ContainsFunc(s.Departures.Rows, func(l *hbasemodel.Leaver) bool { return of.has(l.Role) }) {
 		return nil
 	}
-	a := downTracker{down: map[*hbasemodel.Leaver]bool{}, in: map[location][]*hbasemodel.Leaver{}}
-	for _, m := range moves(s) {
-		if m.left != nil {
-			a.leave(m.at, m.left)
-		} else {
-			a.arrive(m.at)
+	departures, arrivals := moves(s, of)
+	if !slices.ContainsFunc(departures, func(d departure) bool { return !d.back }) {
+		return nil
+	}
+	slices.SortFunc(arrivals, func(a, b arrival) int {
+		if order := a.when.Compare(b.when); order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(a.at.host, b.at.host), a.at.port-b.at.port) // so that all members agree
+	})
+	t := downTracker{hosts: map[location]*stack{}}
+	for i := len(departures) - 1; i >= 0; i-- {
+		for ; len(arrivals) > 0 && !arrivals[0].when.After(departures[i].Left); arrivals = arrivals[1:] {
+			t.arrive(arrivals[0].at)
+		}
+		t.leave(&departures[i])
+	}
+	for _, a := range arrivals {
+		t.arrive(a.at)
+	}
+	for _, d := range departures {
+		if d.down {
+			all = append(all, d.Leaver)
 		}
 	}
-	return a.down
+	return all
 }
 
-// downTracker tracks which servers are down. It must be given the moves in chronological order.
-type downTracker struct {
-	down map[*hbasemodel.Leaver]bool
-	in   map[location][]*hbasemodel.Leaver // by address, by host, and all region servers; the latest last
+// address is the state of a location with a port.
+type address struct {
+	location
+	arrived      time.Time // when the earliest process so far started there, if used is set
+	used         bool
+	left, onHost *stack // see downTracker.stacks
 }
 
-func (a downTracker) leave(at location, l *hbasemodel.Leaver) {
-	a.down[l] = true
-	for _, area := range []location{at, {host: at.host, master: at.master}, {master: at.master}} {
-		a.in[area] = append(a.in[area], l)
-	}
+// departure frees an address. back means that another process has started there since.
+type departure struct {
+	*hbasemodel.Leaver
+	at         *address
+	back, down bool
 }
 
-func (a downTracker) arrive(at location) {
-	host := location{host: at.host, master: at.master}
-	var spareSince time.Time
-	if before := cmp.Or(a.latest(at), a.latest(host)); before != nil {
-		delete(a.down, before)
-		spareSince = before.Left.Add(missedFor(before))
-	}
-	other := a.latest(host)
-	if !at.master && (other == nil || other.Left.Before(spareSince)) {
-		other = a.latest(location{})
-	}
-	if other != nil && !other.Left.Before(spareSince) {
-		delete(a.down, other)
-	}
+// arrival takes a free address.
+type arrival struct {
+	when time.Time
+	at   *address
 }
 
-// latest returns the server that left an area last and is still down, or nil.
-func (a downTracker) latest(area location) *hbasemodel.Leaver {
-	for all := a.in[area]; len(all) > 0; all = a.in[area] {
-		if last := all[len(all)-1]; a.down[last] {
+// moves returns the departures, the latest first, and the arrivals after the first of them, in any order.
+func moves(s *hbasemodel.Snapshot, of roles) (departures []departure, arrivals []arrival) {
+	addresses := make(map[location]*address, len(s.RegionServers.Rows))
+	addressOf := func(server payload.ServerName, role hbasemodel.Role) *address {
+		at := locationOf(server, role)
+		a := addresses[at]
+		if a == nil {
+			a = &address{location: at}
+			addresses[at] = a
+		}
+		return a
+	}
+	if of.has(hbasemodel.RoleRegionServer) {
+		for _, r := range s.RegionServers.Rows {
+			a := addressOf(r.Server, hbasemodel.RoleRegionServer)
+			a.arrived, a.used = r.Since, true
+		}
+	}
+	if of.has(hbasemodel.RoleMaster) {
+		for _, m := range masters(s) {
+			a := addressOf(m.Server, hbasemodel.RoleMaster)
+			a.arrived, a.used = m.Server.StartTime(), true
+		}
+	}
+	departures, arrivals = make([]departure, 0, len(s.Departures.Rows)), make([]arrival, 0, len(s.Departures.Rows))
+	for _, l := range s.Departures.Rows {
+		notAServer := l.Server.Host == "" || l.Session == 0 && l.Cause == hbasemodel.CauseDeleted
+		if notAServer || !of.has(l.Role) {
+			continue
+		}
+		at := addressOf(l.Server, l.Role)
+		switch {
+		case !at.used:
+			departures = append(departures, departure{Leaver: l, at: at})
+		case at.arrived.After(l.Left): // otherwise the address was never free
+			departures = append(departures, departure{Leaver: l, at: at, back: true})
+			arrivals = append(arrivals, arrival{at.arrived, at})
+		}
+		// A master may have waited as a backup. Whatever the clocks say, no server arrives after it has left.
+		if at.arrived, at.used = l.Since, true; l.Left.Before(l.Since) {
+			at.arrived = l.Left
+		}
+		if at.master && l.Server.StartTime().Before(at.arrived) {
+			at.arrived = l.Server.StartTime()
+		}
+	}
+	for _, at := range addresses {
+		if at.host != "" && len(departures) > 0 && at.arrived.After(departures[len(departures)-1].Left) {
+			arrivals = append(arrivals, arrival{at.arrived, at})
+		}
+	}
+	return departures, arrivals
+}
+
+// stack holds the departures from an address, a host or the cluster, the latest last.
+type stack []*departure
+
+// latest returns the last departure whose server is still down, or nil.
+func (s *stack) latest() *departure {
+	for ; len(*s) > 0; *s = (*s)[:len(*s)-1] {
+		if last := (*s)[len(*s)-1]; last.down {
 			return last
 		}
-		a.in[area] = all[:len(all)-1]
 	}
 	return nil
 }
 
-// moves returns the moves in chronological order. At the same time, arrivals come first.
-func moves(s *hbasemodel.Snapshot) (all []move) {
-	arrived := map[location]time.Time{} // when the earliest process so far started there
-	for _, r := range s.RegionServers.Rows {
-		arrived[locationOf(r.Server, hbasemodel.RoleRegionServer)] = r.Since
-	}
-	for _, m := range masters(s) {
-		arrived[locationOf(m.Server, hbasemodel.RoleMaster)] = m.Server.StartTime()
-	}
-	var departures []move
-	for _, l := range s.Departures.Rows { // the latest first
-		if l.Server.Host == "" || l.Session == 0 && l.Cause == hbasemodel.CauseDeleted { // not a server's znode
-			continue
+func (s *stack) push(d *departure) {
+	s.latest() // it drops those that are back
+	*s = append(*s, d)
+}
+
+// downTracker tracks which servers are down. It must be given the moves in chronological order.
+type downTracker struct {
+	hosts         map[location]*stack
+	regionServers stack
+}
+
+// stacks returns the departures from an address, and from its host.
+func (t *downTracker) stacks(at *address) (left, onHost *stack) {
+	if at.left == nil {
+		host := location{host: at.host, master: at.master}
+		if t.hosts[host] == nil {
+			t.hosts[host] = new(stack)
 		}
-		at := locationOf(l.Server, l.Role)
-		switch next, back := arrived[at]; {
-		case !back:
-			departures = append(departures, move{l.Left, at, l})
-		case next.After(l.Left): // otherwise the location was never free
-			departures, all = append(departures, move{l.Left, at, l}), append(all, move{next, at, nil})
-		}
-		// A master may have waited as a backup. Whatever the clocks say, no server arrives after it has left.
-		arrived[at] = slices.MinFunc([]time.Time{l.Since, l.Left}, time.Time.Compare)
-		if at.master && l.Server.StartTime().Before(arrived[at]) {
-			arrived[at] = l.Server.StartTime()
-		}
+		at.left, at.onHost = new(stack), t.hosts[host]
 	}
-	for at, since := range arrived {
-		if at.host != "" && len(departures) > 0 && since.After(departures[len(departures)-1].when) {
-			all = append(all, move{since, at, nil})
-		}
+	return at.left, at.onHost
+}
+
+func (t *downTracker) leave(d *departure) {
+	left, onHost := t.stacks(d.at)
+	left.push(d)
+	onHost.push(d)
+	if !d.at.master {
+		t.regionServers.push(d)
 	}
-	slices.SortFunc(all, func(a, b move) int { // so that all members agree
-		return cmp.Or(a.when.Compare(b.when), cmp.Compare(a.at.host, b.at.host), a.at.port-b.at.port)
-	})
-	slices.Reverse(departures)
-	all = append(all, departures...)
-	slices.SortStableFunc(all, func(a, b move) int { return a.when.Compare(b.when) })
-	return all
+	d.down = true
+}
+
+func (t *downTracker) arrive(at *address) {
+	left, onHost := t.stacks(at)
+	var spareSince time.Time
+	if before := cmp.Or(left.latest(), onHost.latest()); before != nil {
+		before.down, spareSince = false, before.Left.Add(missedFor(before.Leaver))
+	}
+	other := onHost.latest()
+	if !at.master && (other == nil || other.Left.Before(spareSince)) {
+		other = t.regionServers.latest()
+	}
+	if other != nil && !other.Left.Before(spareSince) {
+		other.down = false
+	}
 }
