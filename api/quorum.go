@@ -243,33 +243,24 @@ type watchers struct {
 }
 
 func (s *service) watchers(ctx context.Context, in *watchersInput) (*watchers, error) {
-	f := hbasemodel.WatchFilter{Path: in.Path}
+	q := sourceapi.WatchQuery{WatchFilter: hbasemodel.WatchFilter{Path: in.Path}, Limit: in.Limit}
 	if in.Session != "" {
-		f.Sessions = make([]hbasemodel.SessionID, 1)
-		if f.Sessions[0].UnmarshalText([]byte(in.Session)) != nil {
+		q.Sessions = make([]hbasemodel.SessionID, 1)
+		if q.Sessions[0].UnmarshalText([]byte(in.Session)) != nil {
 			return nil, huma.Error422UnprocessableEntity("session must be an ID such as 0x100000a5")
 		}
 	}
-	var last hbasemodel.Watch // of the previous page; after= has its session, followed by its path
-	if in.After != "" {
+	if in.After != "" { // it has a session, followed by a path
 		id, path, _ := strings.Cut(in.After, "/")
-		if last.Path = "/" + path; last.Session.UnmarshalText([]byte(id)) != nil {
+		if q.After.Path = "/" + path; q.After.Session.UnmarshalText([]byte(id)) != nil {
 			return nil, huma.Error422UnprocessableEntity("after must be next of the previous page")
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	w, err := s.l.Watchers(ctx, f)
+	w, err := s.l.Watchers(ctx, q)
 	if err != nil {
 		return nil, asked(err)
-	}
-	first, found := slices.BinarySearchFunc(w.Rows, last, sourceapi.CompareWatches)
-	if found {
-		first++
-	}
-	if w.Rows = w.Rows[first:]; in.Limit > 0 && len(w.Rows) > in.Limit {
-		w.Rows, last = w.Rows[:in.Limit], w.Rows[in.Limit-1]
-		w.Next = last.Session.String() + last.Path
 	}
 	return &watchers{s.l.State(), w}, nil
 }

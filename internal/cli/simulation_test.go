@@ -103,7 +103,7 @@ func (*fakePeerStatus) AddWatches(context.Context, *hbasemodel.Watches) []string
 func (*fakePeerStatus) AddTraffic(*hbasemodel.Traffic)                              {}
 func (*fakePeerStatus) MemberName(string) string                                    { return "" }
 
-func (*fakePeerStatus) Watchers(context.Context, hbasemodel.WatchFilter) ([]hbasemodel.Watch, []string) {
+func (*fakePeerStatus) Watchers(context.Context, sourceapi.WatchQuery) ([]sourceapi.WatchPage, []string) {
 	return nil, nil
 }
 

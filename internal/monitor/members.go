@@ -32,8 +32,8 @@ type PeerStatus interface {
 	// return the names of the members that have not answered.
 	AddSessions(ctx context.Context, sessions []*hbasemodel.Session) (missing []string)
 	AddWatches(ctx context.Context, watches *hbasemodel.Watches) (missing []string)
-	// Watchers returns the watches of the other members' clients, in any order.
-	Watchers(ctx context.Context, f hbasemodel.WatchFilter) (rows []hbasemodel.Watch, missing []string)
+	// Watchers returns the other members' answers from Monitor.OwnWatchers, in any order.
+	Watchers(ctx context.Context, q sourceapi.WatchQuery) (pages []sourceapi.WatchPage, missing []string)
 	// Loads returns how busy each member has been since a time.
 	Loads(ctx context.Context, since time.Time) (byMember map[string][]sourceapi.Load, missing []string)
 	// RegionLoads asks the member that runs the checks for the regions of a server. It returns nil if none has them.

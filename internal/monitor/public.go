@@ -273,7 +273,7 @@ func (s *aclCheck) mayName(at string) bool {
 		return false
 	}
 	for ; s.absent[path.Dir(at)] && at != "/"; at = path.Dir(at) {
-		if name := path.Base(at); name != "hbase" && znodes.Decode(name, nil).Kind == znodes.KindUnknown {
+		if name := path.Base(at); name != "hbase" && znodes.KindAt(name) == znodes.KindUnknown {
 			return false
 		}
 	}

@@ -57,7 +57,7 @@ func (p *process) startPeerStatus(
 	}
 	o := peerstatus.Options{
 		Server: p.server.Server, Backend: p.server.Backend, Keys: p.server.Store, Own: own,
-		Name: p.name(), Report: p.reporter(), Move: p.progress.describe, Reports: p.reports,
+		Name: p.name(), Report: p.reporter(), Move: p.progress.describe, Watchers: p.ownWatchers, Reports: p.reports,
 		Routes: map[string]http.Handler{servedPath: orderHandler(back.servedHere), kerberosCheckPath: &p.logins},
 	}
 	if p.ports.relayMux != nil {
@@ -81,6 +81,14 @@ func (p *process) startPeerStatus(
 		group.Go(func() error { p.observers.Part("history").Run(ctx, filler.Run); return nil })
 	}
 	return c, nil
+}
+
+// ownWatchers is peerstatus.Options.Watchers.
+func (p *process) ownWatchers(ctx context.Context, q sourceapi.WatchQuery) (sourceapi.WatchPage, error) {
+	if mon := p.monitor.Load(); mon != nil {
+		return mon.OwnWatchers(ctx, q)
+	}
+	return sourceapi.WatchPage{}, nil // it serves no client yet
 }
 
 // name returns this server's display name.

@@ -1,19 +1,24 @@
 package web
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 	"github.com/rs/zerolog"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/replay"
 	"github.com/hquorum/hquorum/internal/storage/memstore"
@@ -159,4 +164,102 @@ func TestWatchersAreListedInPagesAndRespectACLs(t *testing.T) {
 	if got, want := fmt.Sprint(rows), fmt.Sprint(all.Rows); got != want || all.Total != 27 {
 		t.Errorf("the pages have %s, of %d rows; want %s, of 27", got, all.Total, want)
 	}
+}
+
+func TestAPageOfWatchersNeedsNoMemoryForTheOthers(t *testing.T) {
+	server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
+	noError(t, err)
+	defer server.Close()
+	seen, err := Watch(server, zkserver.History{}, monitor.Options{Log: zerolog.Nop()})
+	noError(t, err)
+	j := connectJoe(t, server)
+	watched := 0
+	allocations := func(watches int) float64 {
+		for ; watched < watches; watched++ {
+			j.watch(fmt.Sprint("/w", watched))
+		}
+		return testing.AllocsPerRun(5, func() {
+			w, err := seen.Public().Watchers(t.Context(), sourceapi.WatchQuery{Limit: 2})
+			if err != nil || w.Total != watches || len(w.Rows) != 2 || w.Rows[1].Path != "/w1" {
+				t.Fatalf("Watchers() = %+v, %v; want /w0 and /w1 of %d", w, err, watches)
+			}
+		})
+	}
+	if few, many := allocations(20), allocations(2000); many > few+100 {
+		t.Errorf("two rows take %.0f allocations among 2000 watches; want about the %.0f among 20", many, few)
+	}
+}
+
+// otherMember is the PeerStatus of a quorum with one other member.
+type otherMember struct {
+	monitor.PeerStatus
+	seen *monitor.Monitor
+}
+
+func (otherMember) MemberName(string) string { return "" }
+
+func (m otherMember) Watchers(ctx context.Context, q sourceapi.WatchQuery) ([]sourceapi.WatchPage, []string) {
+	page, err := m.seen.OwnWatchers(ctx, q)
+	if err != nil || len(page.Rows) > q.Limit+1 {
+		return nil, []string{fmt.Sprintf("%d rows, %v", len(page.Rows), err)}
+	}
+	return []sourceapi.WatchPage{page}, nil
+}
+
+func TestPagesOfWatchersSpanTheMembers(t *testing.T) {
+	var seen *monitor.Monitor
+	for member := range 2 {
+		server, err := zkserver.New(t.Context(), zkserver.Config{}, memstore.New())
+		noError(t, err)
+		defer server.Close()
+		o := monitor.Options{Log: zerolog.Nop()}
+		if seen != nil {
+			o.PeerStatus = otherMember{seen: seen}
+		}
+		seen, err = Watch(server, zkserver.History{}, o)
+		noError(t, err)
+		j := connectJoe(t, server)
+		j.must(j.Create("/private", nil, 0, joeACL))
+		for n := member; n < 20; n += 2 {
+			j.watch(fmt.Sprintf("/w%02d", n))
+			j.watch(fmt.Sprint("/private/", n))
+		}
+	}
+	q, got := sourceapi.WatchQuery{Limit: 3}, 0
+	for more := true; more; {
+		w, err := seen.Public().Watchers(t.Context(), q)
+		if err != nil || w.Total != 20 || w.Hidden != 20 || w.Missing != nil {
+			t.Fatalf("after %v: got %+v, %v; want 20 in all, and 20 hidden", q.After, w, err)
+		}
+		for _, q.After = range w.Rows {
+			if want := fmt.Sprintf("/w%02d", got); q.After.Path != want {
+				t.Fatalf("got the row %v; want %s", q.After, want)
+			}
+			got++
+		}
+		more = w.Next != ""
+	}
+	if got != 20 {
+		t.Errorf("the pages have %d rows; want 20", got)
+	}
+}
+
+func TestAnOpenZnodeRereadsTheHistoryOnlyAfterAChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := startWatcher(t, t.TempDir(), memstore.New())
+		j := connectJoe(t, w.server)
+		defer j.Close()
+		j.must(j.Create("/config", nil, 0, openACL))
+		revision := func() string {
+			time.Sleep(time.Minute)
+			page := w.shows(t, "/znodes?path=/config&complete=1", "Created")
+			return regexp.MustCompile(`<section id="changes"[^>]* data-hash="[^"]*"`).FindString(page)
+		}
+		first, idle := revision(), revision()
+		j.must(j.Set("/config", []byte("new"), -1))
+		if changed := revision(); first != idle || changed == idle {
+			t.Errorf("got %q, a minute later %q, and after a change %q; want only the last to differ",
+				first, idle, changed)
+		}
+	})
 }

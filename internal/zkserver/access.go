@@ -109,9 +109,9 @@ func (s *Server) Watches() Watches {
 // WatchTotals is Watches without ByPath. Its cost grows with the connections, and not with the watches.
 func (s *Server) WatchTotals() Watches { return watchesOf(s.watches.CountBySession()) }
 
-// ListWatches is watch.Manager.List for the clients of this server.
-func (s *Server) ListWatches(sessions []znode.SessionID, path znode.Path) []watch.Watch {
-	return s.watches.List(sessions, path)
+// EachWatch is watch.Manager.Each for the clients of this server.
+func (s *Server) EachWatch(sessions []znode.SessionID, path znode.Path, found func(watch.Watch)) {
+	s.watches.Each(sessions, path, found)
 }
 
 func watchesOf(bySession map[znode.SessionID]int) Watches {

@@ -116,26 +116,33 @@ func convertZnode(path znode.Path, n *tree.Node) hbasemodel.Znode {
 	}
 }
 
-var watchKinds = map[watch.Kind]string{
-	watch.Data: "data", watch.Children: "children", watch.Persistent: "persistent", watch.Recursive: "recursive",
-}
+// kindNames has the names for each set of kinds. All rows share them.
+var kindNames = func() (names [watch.AllKinds + 1][]string) {
+	words := map[watch.Kind]string{
+		watch.Data: "data", watch.Children: "children", watch.Persistent: "persistent", watch.Recursive: "recursive",
+	}
+	for set := range names {
+		for _, k := range []watch.Kind{watch.Data, watch.Children, watch.Persistent, watch.Recursive} {
+			if watch.Kinds(set).Has(k) {
+				names[set] = append(names[set], words[k])
+			}
+		}
+	}
+	return names
+}()
 
-// ListWatches implements sourceapi.WatchLister.
-func (s *Source) ListWatches(ctx context.Context, f hbasemodel.WatchFilter) (hbasemodel.WatchList, error) {
+// EachWatch implements sourceapi.WatchWalker.
+func (s *Source) EachWatch(ctx context.Context, f hbasemodel.WatchFilter, found func(hbasemodel.Watch)) error {
 	if err := cmp.Or(f.Validate(), s.health(ctx)); err != nil {
-		return hbasemodel.WatchList{}, err
+		return err
 	}
 	var sessions []znode.SessionID
 	for _, id := range f.Sessions {
 		sessions = append(sessions, znode.SessionID(id))
 	}
-	var all []hbasemodel.Watch
-	for _, w := range s.server.ListWatches(sessions, znode.Path(f.Path)) {
-		row := hbasemodel.Watch{Path: string(w.Path), Session: hbasemodel.SessionID(w.Session)}
-		for _, k := range w.Kinds {
-			row.Kinds = append(row.Kinds, watchKinds[k])
-		}
-		all = append(all, row)
-	}
-	return hbasemodel.WatchList{Rows: all}, nil
+	s.server.EachWatch(sessions, znode.Path(f.Path), func(w watch.Watch) {
+		id := hbasemodel.SessionID(w.Session)
+		found(hbasemodel.Watch{Path: string(w.Path), Session: id, Kinds: kindNames[w.Kinds]})
+	})
+	return nil
 }

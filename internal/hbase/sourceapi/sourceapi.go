@@ -110,3 +110,42 @@ func ListWatches(ctx context.Context, q hbasemodel.Quorum, f hbasemodel.WatchFil
 	}
 	return hbasemodel.WatchList{DataOnly: true}, err
 }
+
+// WatchWalker is a quorum that can go through the watches of its clients without building a list.
+type WatchWalker interface {
+	// EachWatch calls found for each watch that f selects, in any order. found must not change Kinds.
+	EachWatch(ctx context.Context, f hbasemodel.WatchFilter, found func(hbasemodel.Watch)) error
+}
+
+// EachWatch is like ListWatches, but passes the rows to found instead of returning them.
+func EachWatch(
+	ctx context.Context, q hbasemodel.Quorum, f hbasemodel.WatchFilter, found func(hbasemodel.Watch),
+) (hbasemodel.WatchList, error) {
+	if walker, is := q.(WatchWalker); is {
+		return hbasemodel.WatchList{}, walker.EachWatch(ctx, f, found)
+	}
+	list, err := ListWatches(ctx, q, f)
+	for _, w := range list.Rows {
+		found(w)
+	}
+	list.Rows = nil
+	return list, err
+}
+
+// WatchQuery asks for a page of watches, in the order of CompareWatches.
+type WatchQuery struct {
+	hbasemodel.WatchFilter
+	// After is the last row of the previous page, or the zero value. Limit is the size of a page, or 0 for no limit.
+	After hbasemodel.Watch
+	Limit int
+	// Visitor leaves out the watches whose paths a client without a login could not list.
+	Visitor bool
+}
+
+// WatchPage is one member's answer to a WatchQuery.
+type WatchPage struct {
+	// Rows has one more than the limit if there are more.
+	Rows []hbasemodel.Watch
+	// Total counts the rows of all pages, and Hidden those that were left out for a visitor.
+	Total, Hidden int
+}

@@ -57,6 +57,8 @@ type Options struct {
 	Report func() membership.Member
 	// Move, if set, returns the state of the move from ZooKeeper.
 	Move func(*membership.Membership) *membership.Move
+	// Watchers returns a page of the watches of this server's own clients.
+	Watchers func(context.Context, sourceapi.WatchQuery) (sourceapi.WatchPage, error)
 	// Loads returns this server's load since the given time.
 	Loads func(since time.Time) ([]sourceapi.Load, error)
 	// Absences returns when this server served no client since the given time.

@@ -311,27 +311,49 @@ func (c *Collector) AddTraffic(t *hbasemodel.Traffic) {
 
 const watchersPath = "/watchers"
 
+// watchersRequest is a WatchQuery on the wire. Release 1.8 knows only the filter: it does not send Paged, and sends and
+// expects all rows as an array.
+type watchersRequest struct {
+	sourceapi.WatchQuery
+	Paged bool
+}
+
+// watchersAnswer reads either form of the answer.
+type watchersAnswer struct{ page sourceapi.WatchPage }
+
+func (a *watchersAnswer) UnmarshalJSON(text []byte) error {
+	if text[0] == '{' {
+		return json.Unmarshal(text, &a.page)
+	}
+	err := json.Unmarshal(text, &a.page.Rows)
+	a.page.Total = len(a.page.Rows)
+	return err
+}
+
 // Watchers implements monitor.PeerStatus.
 func (c *Collector) Watchers(
-	ctx context.Context, f hbasemodel.WatchFilter,
-) (rows []hbasemodel.Watch, missing []string) {
-	filter, _ := json.Marshal(f) // cannot fail for this type
-	answers := askAll[[]hbasemodel.Watch](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
+	ctx context.Context, q sourceapi.WatchQuery,
+) (pages []sourceapi.WatchPage, missing []string) {
+	filter, _ := json.Marshal(watchersRequest{q, true}) // cannot fail for this type
+	answers := askAll[watchersAnswer](ctx, c, watchersPath+"?filter="+url.QueryEscape(string(filter)))
 	for _, answer := range answers {
-		rows = append(rows, answer...)
+		pages = append(pages, answer.page)
 	}
-	return rows, unresponsive(c, answers)
+	return pages, unresponsive(c, answers)
 }
 
 // serveWatchers answers another member's call of Watchers.
 func (c *Collector) serveWatchers(w http.ResponseWriter, r *http.Request) {
-	jsonHandler(func(ctx context.Context) ([]hbasemodel.Watch, error) {
-		var f hbasemodel.WatchFilter
-		if err := json.Unmarshal([]byte(r.FormValue("filter")), &f); err != nil {
+	jsonHandler(func(ctx context.Context) (any, error) {
+		var request watchersRequest
+		if err := json.Unmarshal([]byte(r.FormValue("filter")), &request); err != nil {
 			return nil, err
 		}
-		own, err := sourceapi.ListWatches(ctx, c.o.Own, f)
-		return own.Rows, err
+		page, err := c.o.Watchers(ctx, request.WatchQuery)
+		if !request.Paged {
+			return page.Rows, err
+		}
+		return page, err
 	}).ServeHTTP(w, r)
 }
 

@@ -21,7 +21,8 @@ const (
 type responseCache struct {
 	sessions cached[*sessions]
 	about    cached[hbasemodel.About]
-	// watchers has a *cached[*monitor.Watchers] for each filter. The whole map is replaced, so that it stays small.
+	watches  cached[*apitypes.Watches] // the paths with the most watches first
+	// watchers has a *cached[*monitor.Watchers] for each query. The whole map is replaced, so that it stays small.
 	watchers cached[*sync.Map]
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/incident"
@@ -218,12 +219,21 @@ type watchCounts struct {
 
 // Watches returns a page of the watched znodes, those with the most watches first.
 func (v *pageView) Watches() (watchCounts, error) {
-	w, err := asCardError(v.board.l.Watches(v.ctx))
+	ask := func(ctx context.Context) (*apitypes.Watches, error) {
+		w, err := v.board.l.Watches(ctx)
+		if err == nil {
+			w.ByPath = slices.Clone(w.ByPath) // the source may share it
+			slices.SortFunc(w.ByPath, func(a, b hbasemodel.PathCount) int {
+				return cmp.Or(b.Count-a.Count, cmp.Compare(a.Path, b.Path))
+			})
+		}
+		return w, err
+	}
+	w, err := asCardError(v.board.answers.watches.get(v, sessionsMaxAge, ask))
 	if err != nil {
 		return watchCounts{}, err
 	}
-	most := func(a, b hbasemodel.PathCount) int { return b.Count - a.Count }
-	rows, p := pagedBy(v, "watches", watchesPerPage, slices.SortedStableFunc(slices.Values(w.ByPath), most), nil)
+	rows, p := pagedBy(v, "watches", watchesPerPage, w.ByPath, nil)
 	return watchCounts{w, rows, p}, nil
 }
 
@@ -265,13 +275,14 @@ func (v *pageView) Watchers() (*watchList, error) {
 func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
 	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
 	byFilter, _ := v.board.answers.watchers.get(v, sessionsMaxAge, fresh) // cannot fail
-	entry, _ := byFilter.LoadOrStore(fmt.Sprint(f), &cached[*monitor.Watchers]{})
-	ask := func(ctx context.Context) (*monitor.Watchers, error) { return v.board.l.Watchers(ctx, f) }
+	q := sourceapi.WatchQuery{WatchFilter: f, Limit: (v.pageNumber("watches") + 1) * watchesPerPage}
+	entry, _ := byFilter.LoadOrStore(fmt.Sprint(q), &cached[*monitor.Watchers]{})
+	ask := func(ctx context.Context) (*monitor.Watchers, error) { return v.board.l.Watchers(ctx, q) }
 	w, err := asCardError(entry.(*cached[*monitor.Watchers]).get(v, sessionsMaxAge, ask))
 	if err != nil {
 		return nil, err
 	}
-	rows, p := pagedBy(v, "watches", watchesPerPage, w.Rows, nil)
+	rows, p := pageOf(v, "watches", watchesPerPage, w.Rows, w.Total)
 	return &watchList{w, rows, p, f.Sessions}, nil
 }
 

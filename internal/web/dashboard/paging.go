@@ -28,7 +28,6 @@ func paged[R any](v *pageView, name string, rows []R, matches func(R) bool) ([]R
 
 // pagedBy is paged with another number of rows.
 func pagedBy[R any](v *pageView, name string, perPage int, rows []R, matches func(R) bool) ([]R, paging) {
-	p := paging{All: len(rows)}
 	var kept []R
 	if matches == nil {
 		kept = rows
@@ -39,22 +38,37 @@ func pagedBy[R any](v *pageView, name string, perPage int, rows []R, matches fun
 			}
 		}
 	}
-	p.Total = len(kept)
+	page, p := pageOf(v, name, perPage, kept, len(kept))
+	p.All = len(rows)
+	return page, p
+}
+
+// maxPageNumber keeps the number of a page's first row from overflowing.
+const maxPageNumber = 1 << 24
+
+// pageNumber returns the page that the parameter named name asks for, from 0.
+func (v *pageView) pageNumber(name string) int {
 	at, _ := strconv.Atoi(v.Ask(name)) // what is no number is the first page
-	at = max(0, min(at, (p.Total-1)/perPage))
-	first := at * perPage
-	last := min(first+perPage, p.Total)
-	if p.Total == 0 {
+	return max(0, min(at, maxPageNumber))
+}
+
+// pageOf is like pagedBy without a filter, for the first rows of a list with total rows.
+func pageOf[R any](v *pageView, name string, perPage int, rows []R, total int) ([]R, paging) {
+	p := paging{Total: total, All: total}
+	if len(rows) == 0 {
 		return nil, p
 	}
+	at := min(v.pageNumber(name), (len(rows)-1)/perPage)
+	first := at * perPage
+	last := min(first+perPage, len(rows))
 	p.From, p.To = first+1, last
 	if at > 0 {
 		p.Previous = v.with(name, strconv.Itoa(at-1))
 	}
-	if last < p.Total {
+	if last < total {
 		p.Next = v.with(name, strconv.Itoa(at+1))
 	}
-	return kept[first:last], p
+	return rows[first:last], p
 }
 
 // part is what a card shows of a view: the rows of a page, and why there may be none.

@@ -253,12 +253,13 @@ func (v *pageView) Changes() (*apitypes.History, error) {
 // readsRecent reports whether the page is live, and its changes come from the history's files.
 func (v *pageView) readsRecent() bool { return v.board.recent != nil && !v.board.l.IsPast() }
 
-// changesDependency covers the znode's stat and ACL, and whether it and its ancestors may be read.
+// changesDependency covers the znode's stat and ACL, and whether it and its ancestors may be read. It leaves out
+// the time, because each new revision reads the history again.
 func (v *pageView) changesDependency() string {
 	if !v.readsRecent() {
 		return ""
 	}
-	state := fmt.Sprintln(v.ZnodePath(), v.now.Truncate(maxIncidentAge).Unix())
+	state := fmt.Sprintln(v.ZnodePath())
 	for _, c := range crumbs(v.ZnodePath()) {
 		_, err := v.read(c.Path)
 		state += fmt.Sprintln(err == nil)

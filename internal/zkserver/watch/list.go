@@ -10,30 +10,49 @@ import (
 type Watch struct {
 	Session znode.SessionID
 	Path    znode.Path
-	// Kinds has some of Data, Children, Persistent and Recursive, in that order.
-	Kinds []Kind
+	Kinds   Kinds
 }
 
-// List returns, in any order, the watches of the given sessions that cover a path: those at the path, and the recursive
-// ones above it. An empty list selects all sessions, and an empty path all paths. Watches that are added or removed
-// during the call may be missed.
-func (m *Manager) List(sessions []znode.SessionID, path znode.Path) (all []Watch) {
+// Kinds is a set of Data, Children, Persistent and Recursive. Each is the bit 1<<Kind.
+type Kinds uint8
+
+// AllKinds is the largest set.
+const AllKinds Kinds = 1<<Data | 1<<Children | 1<<Persistent | 1<<Recursive
+
+// Has reports whether k is in the set.
+func (s Kinds) Has(k Kind) bool { return s&(1<<k) != 0 }
+
+// Each calls found, in any order, for the watches of the given sessions that cover a path: those at the path, and the
+// recursive ones above it. An empty list selects all sessions, and an empty path all paths. It needs no memory for the
+// watches. Those that come or go meanwhile may be missed or repeated; found may call the Manager.
+func (m *Manager) Each(sessions []znode.SessionID, path znode.Path, found func(Watch)) {
 	for _, h := range m.holdersOf(sessions) {
-		if path == "" {
-			paths := append(sortedPaths(&m.mu, &h.entries[dataTable]), sortedPaths(&m.mu, &h.entries[childTable])...)
-			slices.Sort(paths)
-			for _, p := range slices.Compact(paths) {
-				all = m.appendWatch(all, h, p, Data, Children, Persistent, Recursive)
+		report := func(p znode.Path, wanted Kinds) {
+			if kinds := h.kindsAt(p) & wanted; kinds != 0 {
+				m.mu.Unlock()
+				found(Watch{h.watcher.SessionID(), p, kinds})
+				m.mu.Lock()
 			}
-			continue
 		}
-		all = m.appendWatch(all, h, path, Data, Children, Persistent, Recursive)
-		for p := path; p != znode.Root; {
-			p = p.Parent()
-			all = m.appendWatch(all, h, p, Recursive)
+		m.mu.Lock()
+		if path == "" {
+			for p := range h.entries[dataTable] {
+				report(p, AllKinds)
+			}
+			for p := range paced(&m.mu, h.entries[childTable]) {
+				if h.entries[dataTable][p] == nil {
+					report(p, AllKinds)
+				}
+			}
+		} else {
+			report(path, AllKinds)
+			for p := path; p != znode.Root; {
+				p = p.Parent()
+				report(p, 1<<Recursive)
+			}
 		}
+		m.mu.Unlock()
 	}
-	return all
 }
 
 // holdersOf returns the holders of the given sessions, or all holders if the list is empty.
@@ -49,18 +68,14 @@ func (m *Manager) holdersOf(sessions []znode.SessionID) (all []*holder) {
 	return all
 }
 
-// appendWatch adds the watch of h at p, if it is of one of these kinds.
-func (m *Manager) appendWatch(all []Watch, h *holder, p znode.Path, kinds ...Kind) []Watch {
-	var has []Kind
-	m.mu.Lock()
-	for _, k := range kinds {
-		if data, child := k.of(); m.data.contains(p, h, data) || m.child.contains(p, h, child) {
-			has = append(has, k)
+// kindsAt returns how h watches p. The caller holds Manager.mu.
+func (h *holder) kindsAt(p znode.Path) (kinds Kinds) {
+	onData, onChildren := h.entries[dataTable][p], h.entries[childTable][p]
+	for _, k := range [...]Kind{Data, Children, Persistent, Recursive} {
+		data, child := k.of()
+		if onData != nil && onData.modes&data != 0 || onChildren != nil && onChildren.modes&child != 0 {
+			kinds |= 1 << k
 		}
 	}
-	m.mu.Unlock()
-	if has == nil {
-		return all
-	}
-	return append(all, Watch{h.watcher.SessionID(), p, has})
+	return kinds
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-func TestListFiltersBySessionAndPath(t *testing.T) {
+func TestEachFiltersBySessionAndPath(t *testing.T) {
 	m, a, b := watch.New(encode), &ear{id: 1}, &ear{id: 2}
 	m.AddData("/x/y", a)
 	m.AddChild("/x/y", a)
@@ -32,12 +32,15 @@ func TestListFiltersBySessionAndPath(t *testing.T) {
 		{nil, "/", ""},
 	} {
 		var rows []string
-		for _, w := range m.List(c.sessions, c.path) {
-			rows = append(rows, fmt.Sprintf("{%d %s %d}", w.Session, w.Path, w.Kinds))
-		}
+		m.Each(c.sessions, c.path, func(w watch.Watch) {
+			m.Count() // it would hang if Each held the lock
+			kinds := slices.DeleteFunc([]watch.Kind{watch.Data, watch.Children, watch.Persistent, watch.Recursive},
+				func(k watch.Kind) bool { return !w.Kinds.Has(k) })
+			rows = append(rows, fmt.Sprintf("{%d %s %d}", w.Session, w.Path, kinds))
+		})
 		slices.Sort(rows)
 		if got := strings.Join(rows, " "); got != c.want {
-			t.Errorf("List(%d, %q) = %s; want %s", c.sessions, c.path, got, c.want)
+			t.Errorf("Each(%d, %q) = %s; want %s", c.sessions, c.path, got, c.want)
 		}
 	}
 }
