@@ -78,6 +78,7 @@ func (e environment) apiCommand(cmd *cobra.Command, o *options, run func(context
 	}
 	o.readings = reportReadings[cmd.Name()]
 	o.needsQueues = o.givesVerdict || needsQueues(cmd.Name())
+	o.files.pointOnly = !o.givesVerdict && !needsFindings(cmd.Name())
 	o.registerAPI(cmd.Flags())
 	_ = cmd.RegisterFlagCompletionFunc("cluster", e.completeClusters(o)) // fails only for an unknown flag
 	if cmd.Flags().Lookup("until") != nil && cmd.Flags().Lookup("at") != nil {

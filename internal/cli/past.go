@@ -32,7 +32,11 @@ const readFilesTimeout = time.Hour
 type Files struct {
 	dir, logs, at string
 	since         time.Time // see replay.Options
+	pointOnly     bool      // likewise
 }
+
+// needsFindings reports whether a command that gives no verdict shows the doctor's findings of the past.
+func needsFindings(command string) bool { return command == "events" || command == "incident" }
 
 // Register adds the flags. at is the name of the flag for the moment.
 func (f *Files) Register(flags *pflag.FlagSet, at string) {
@@ -59,7 +63,7 @@ func (f *Files) Check(other bool) error {
 
 // Options returns the options for reading the clusters at parents. log receives warnings about unreadable data.
 func (f *Files) Options(parents []string, now time.Time, log zerolog.Logger) (replay.Options, error) {
-	o := replay.Options{Dir: f.dir, Logs: f.logs, Since: f.since, Roots: parents, Log: log}
+	o := replay.Options{Dir: f.dir, Logs: f.logs, Since: f.since, PointOnly: f.pointOnly, Roots: parents, Log: log}
 	if f.logs == "" && persistence.OnlySnapshot(f.dir) {
 		o.Logs = f.dir
 		log.Warn().Msgf("%s has one snapshot and no transaction logs, as after hquorum export; "+

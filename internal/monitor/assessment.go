@@ -28,10 +28,14 @@ type assessment struct {
 	undecided []doctor.Anomaly   // open when the record broke off, a short while ago
 }
 
+const notEvaluatedText = "not examined yet"
+
+// notEvaluated is the evidence about a cluster before any has been gathered.
+var notEvaluated = doctor.Verdict{Text: notEvaluatedText, Headline: notEvaluatedText, Unchecked: notEvaluatedText}
+
 // unevaluated returns the assessment of a cluster that the doctor has not evaluated yet.
 func unevaluated(parent string) *assessment {
-	const why = "not examined yet"
-	return &assessment{evidence: doctor.Verdict{Text: why, Headline: why, Unchecked: why}, Anomalies: doctor.Anomalies{
+	return &assessment{evidence: notEvaluated, Anomalies: doctor.Anomalies{
 		Cluster: parent, Rows: []doctor.Anomaly{}, Pending: []doctor.Anomaly{}, NotExamined: []doctor.NotExamined{},
 		Ended: []doctor.Ended{},
 	}}

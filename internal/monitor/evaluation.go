@@ -171,7 +171,11 @@ func (l *Monitor) evaluateCluster(parent string, parents []string, known facts) 
 		c.evaluators[parent] = doctor.NewEvaluator(*l.o.Thresholds)
 	}
 	report := c.evaluators[parent].Evaluate(x)
-	found := &assessment{evidence: gather(x), Anomalies: doctor.Anomalies{
+	evidence := notEvaluated
+	if !l.IsPast() || l.o.Past.ReachedPoint() { // a replay needs only the findings on its way
+		evidence = gather(x)
+	}
+	found := &assessment{evidence: evidence, Anomalies: doctor.Anomalies{
 		Cluster: parent, Rows: report.Anomalies, Pending: report.Pending, NotExamined: report.NotExamined,
 		Examined: now,
 		Silenced: report.Silenced,

@@ -22,7 +22,7 @@ import (
 )
 
 // This file answers questions from the quorum's history: which znodes have changed (History), and how two moments
-// differ (Difference). It also has the sink through which a view of the past replays that history.
+// differ (Difference).
 
 // History returns the latest changes, at most the given number. If the quorum keeps no history, Told is false and there
 // is no error. An error matches ErrAway, hbasemodel.ErrBadPath or ErrHidden, or explains why the quorum could not
@@ -336,59 +336,4 @@ func (l *Monitor) whyNoHistory() string {
 	return "the client port does not show the past: " + textfmt.FlagOrField(
 		"use --admin URL for an hquorum server, or --zk-data DIR for the files of a ZooKeeper",
 		"ask an hquorum server on its admin port")
-}
-
-// Past is the clock of a Quorum that shows a moment of the past. Its Follow replays the history up to that moment.
-type Past interface {
-	// Now returns the time that the replay has reached.
-	Now() time.Time
-	// ReachedPoint reports whether the replay has reached the requested moment.
-	ReachedPoint() bool
-}
-
-// replaySink is the sink for a replay of the history. It runs the doctor as the replay advances.
-type replaySink struct {
-	sink
-	ctx     context.Context
-	facts   facts
-	outage  hbasemodel.Outage // the last one
-	skipped int               // states since the last evaluation
-}
-
-// Outage implements hbasemodel.OutageSink.
-func (p *replaySink) Outage(o hbasemodel.Outage) {
-	p.outage = o
-	p.Model.Outage(o)
-}
-
-// Ready implements hbasemodel.Sink.
-func (p *replaySink) Ready(zxid int64, at time.Time) {
-	p.Model.Ready(zxid, at)
-	p.l.live.Store(true)
-	p.skipped++
-	if slowdown := int(p.l.slowdown.Load()); p.skipped < slowdown && !p.l.o.Past.ReachedPoint() {
-		return
-	}
-	p.skipped = 0
-	p.l.slowdown.Store(int32(slowdownFor(p.Clusters())))
-	p.facts.poll(p.ctx, p.l)
-	p.l.evaluations.setFacts(p.facts)
-	p.l.evaluate(p.ctx)
-	if p.l.o.Past.ReachedPoint() {
-		p.l.reportRecorded()
-		problem := ""
-		if p.outage.Has(at) {
-			problem = p.outage.Note() + "; this is the last state before that"
-		}
-		p.l.enter(Watching, problem, nil)
-	}
-}
-
-// sink returns the sink that follows the quorum until ctx ends.
-func (l *Monitor) sink(ctx context.Context) hbasemodel.Sink {
-	s := sink{l.model, l}
-	if l.o.Past == nil {
-		return s
-	}
-	return &replaySink{sink: s, ctx: ctx}
 }

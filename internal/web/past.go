@@ -68,6 +68,7 @@ func (m *pastViews) wait() {
 type pastView struct {
 	context.Context
 	at        string // the requested point, as a string
+	pointOnly bool   // the doctor has not followed the replay
 	quorum    *replay.Quorum
 	monitor   *monitor.Monitor
 	handler   http.Handler
@@ -113,7 +114,7 @@ func (m *pastViews) handler(next http.Handler) http.Handler {
 		if isAPI && atText == "now" {
 			at.Time = m.shareNow(at.Time)
 		}
-		shown, err := m.view(r.Context(), moment{at, earlyStart(r.URL.Path, query, at)})
+		shown, err := m.view(r.Context(), moment{at, earlyStart(r.URL.Path, query, at), onlyChanges(r.URL.Path)})
 		if !needsHistory(r.URL.Path) { // the answer reads no more files, and may be a stream
 			end()
 		}
@@ -137,7 +138,7 @@ func (m *pastViews) recent(trusted bool) func(context.Context) (*monitor.Monitor
 		if end, err = m.awaitTurn(ctx); err != nil {
 			return nil, nil, err
 		}
-		shown, err := m.view(ctx, moment{Point: replay.Point{Time: m.shareNow(asked)}})
+		shown, err := m.view(ctx, moment{Point: replay.Point{Time: m.shareNow(asked)}, pointOnly: true})
 		if err != nil {
 			end()
 			return nil, nil, err
@@ -149,10 +150,11 @@ func (m *pastViews) recent(trusted bool) func(context.Context) (*monitor.Monitor
 	}
 }
 
-// moment is what a view shows. since is used as replay.Options.Since.
+// moment is what a view shows. since and pointOnly are used in replay.Options.
 type moment struct {
 	replay.Point
-	since time.Time
+	since     time.Time
+	pointOnly bool
 }
 
 // earlyStart returns the start of a requested incident if a usual view does not go back that far, or else zero.
@@ -207,9 +209,12 @@ const incidentPage = "/incident"
 
 // needsHistory reports whether a request for path can be answered only from the history's files.
 func needsHistory(path string) bool {
-	return path == "/v1/history" || path == "/v1/diff" || path == incidentPage ||
+	return onlyChanges(path) || path == incidentPage ||
 		strings.HasPrefix(path, "/v1/clusters/") && strings.HasSuffix(path, "/incident")
 }
+
+// onlyChanges reports whether a request for path is about changes of znodes, and needs no findings.
+func onlyChanges(path string) bool { return path == "/v1/history" || path == "/v1/diff" }
 
 func isAPI(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/") }
 
@@ -351,7 +356,7 @@ func (m *pastViews) getOrLoad(at moment) (*pastView, error) {
 	}
 	name := at.String() + " " + at.since.String()
 	i := slices.IndexFunc(m.cached, func(h *pastView) bool {
-		return h.at == name && h.Err() == nil && h.idleTimer.Reset(idleTimeout)
+		return h.at == name && (at.pointOnly || !h.pointOnly) && h.Err() == nil && h.idleTimer.Reset(idleTimeout)
 	})
 	if i >= 0 {
 		shown := m.cached[i]
@@ -364,7 +369,7 @@ func (m *pastViews) getOrLoad(at moment) (*pastView, error) {
 		}
 	}
 	o := m.o
-	o.At, o.Since = at.Point, at.since
+	o.At, o.Since, o.PointOnly = at.Point, at.since, at.pointOnly
 	quorum, err := replay.New(o)
 	if err != nil {
 		return nil, err
@@ -372,7 +377,7 @@ func (m *pastViews) getOrLoad(at moment) (*pastView, error) {
 	l := monitor.New(monitor.Options{
 		Quorum: quorum, Past: quorum, Present: m.present, Parents: o.Roots, Events: replay.Events, Log: zerolog.Nop(),
 	})
-	shown := &pastView{at: name, quorum: quorum, monitor: l, handler: m.serve(l)}
+	shown := &pastView{at: name, pointOnly: at.pointOnly, quorum: quorum, monitor: l, handler: m.serve(l)}
 	shown.Context, shown.end = context.WithCancel(m.ctx)
 	shown.idleTimer = time.AfterFunc(idleTimeout, shown.end)
 	context.AfterFunc(shown, func() {

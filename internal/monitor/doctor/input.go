@@ -340,7 +340,7 @@ func (x *evaluation) isLive(s payload.ServerName) bool {
 // if that is uncertain: a name may resolve to any address, and a host may have an IPv4 address, an IPv6 address and
 // loopback addresses.
 func fromOtherHost(s *hbasemodel.Session, server payload.ServerName) bool {
-	if s == nil {
+	if s == nil || s.Address == "" {
 		return false
 	}
 	client, err1 := netip.ParseAddr(hostOf(s.Address))

@@ -171,17 +171,18 @@ func regionServers(t Thresholds) []Rule {
 }
 
 func twoIncarnations(x *evaluation) {
-	latest := make(map[string]*hbasemodel.RegionServer, len(x.Snapshot.RegionServers.Rows))
+	latest := make(map[payload.ServerName]*hbasemodel.RegionServer, len(x.Snapshot.RegionServers.Rows))
 	for _, r := range x.Snapshot.RegionServers.Rows {
 		if r.Server.Host == "" {
 			continue
 		}
-		at := r.Server.Address()
-		other, older := latest[at], r
+		place := payload.ServerName{Host: r.Server.Host, Port: r.Server.Port}
+		other, older := latest[place], r
 		if other == nil || other.Server.StartCode < r.Server.StartCode {
-			latest[at], older = r, other
+			latest[place], older = r, other
 		}
 		if other != nil {
+			at := r.Server.Address()
 			x.add(finding{
 				subject: at, aliases: []string{r.Name}, hold: x.expiryDelay(older.Session),
 				summary: fmt.Sprintf("%s and %s are both listed at %s", other.Name, r.Name, at),

@@ -29,7 +29,8 @@ type LogRecord struct {
 	// Masters has the last readiness of each master, by epoch.
 	Masters map[int64]*hbasemodel.Readiness
 
-	open []Problem // each at its worst; Over is when it was last seen
+	open    []Problem   // each at its worst; Over is when it was last seen
+	changes []time.Time // when a finding began, was raised, grew worse or ended; sorted by finish
 }
 
 // Read returns the records between two times, by cluster. It leaves out whatever it cannot read.
@@ -71,6 +72,9 @@ func (r *LogRecord) add(e logEntry, from, until time.Time) {
 	case e.State != "" && until.After(from):
 		r.Verdicts = append(r.Verdicts, apitypes.Period{From: from, Until: until, State: e.State})
 	case e.Found != nil && !e.Found.Early:
+		if at := r.find(*e.Found); at < 0 || !sameExtent(r.open[at].Anomaly, *e.Found) {
+			r.changes = append(r.changes, e.Found.Since, from)
+		}
 		r.see(unpack(*e.Found), until)
 	case e.Masters != nil && r.Masters == nil:
 		r.Masters = e.Masters
@@ -82,8 +86,13 @@ func (r *LogRecord) add(e logEntry, from, until time.Time) {
 			p.Anomaly = worst(r.open[at].Anomaly, p.Anomaly)
 			r.open = slices.Delete(r.open, at, at+1)
 		}
-		r.Ended = append(r.Ended, p)
+		r.Ended, r.changes = append(r.Ended, p), append(r.changes, until)
 	}
+}
+
+// sameExtent reports whether two states of a finding have the same severity and the same number of subjects.
+func sameExtent(a, b doctor.Anomaly) bool {
+	return a.Severity == b.Severity && len(a.Instances) == len(b.Instances)
 }
 
 // addLast adds an entry that is still true at the end of the period.
@@ -148,11 +157,18 @@ func (r *LogRecord) finish(to time.Time) {
 		}
 	}
 	r.open = nil
+	slices.SortFunc(r.changes, time.Time.Compare)
 	slices.SortStableFunc(r.Ended, func(a, b Problem) int { return a.Over.Compare(b.Over) })
 	slices.SortStableFunc(r.Verdicts, func(a, b apitypes.Period) int { return a.From.Compare(b.From) })
 	slices.SortStableFunc(r.Found, func(a, b doctor.Anomaly) int { // causes before their consequences
 		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), cmp.Compare(a.Cause, b.Cause), a.Since.Compare(b.Since))
 	})
+}
+
+// Changed reports whether a finding began, changed its extent or ended between two times.
+func (r *LogRecord) Changed(from, until time.Time) bool {
+	first, _ := slices.BinarySearchFunc(r.changes, from, time.Time.Compare)
+	return first < len(r.changes) && !r.changes[first].After(until)
 }
 
 // Watched reports whether the doctor watched without a break between two times.

@@ -250,6 +250,16 @@ func isPosition(data []byte) bool {
 	return err == nil && is && size == len(number)
 }
 
+// onlyWALs reports whether all changes are about WALs in queues, as most of HBase's are.
+func (p *publisher) onlyWALs(changes []datatree.Change) bool {
+	for i := range changes {
+		if path := changes[i].Path; p.positions.byPath[path] == nil && !p.isWAL(path) {
+			return false
+		}
+	}
+	return true
+}
+
 // isWAL reports whether path is that of a WAL in a queue of one of the clusters.
 func (p *publisher) isWAL(path znode.Path) bool {
 	at := strings.Index(string(path), "/replication/")

@@ -30,6 +30,9 @@ type Options struct {
 	At        Point
 	// Since, if set, makes the replay begin no later than that. It always covers the day before At.
 	Since time.Time
+	// PointOnly makes Follow call the sink's Ready only at the start and at the point. That saves running the doctor in
+	// between, for a question that is not about its findings.
+	PointOnly bool
 	// KeepDepartures is how far back from At departures are listed, even if they precede the replay. The default is a
 	// week.
 	KeepDepartures time.Duration
@@ -67,6 +70,7 @@ type Quorum struct {
 	children     map[znode.Path][]string
 	reachedPoint bool              // Follow has reached end
 	author       hbasemodel.Author // the author of the last transaction applied to tree
+	revision     int64             // see Revision
 }
 
 var _ hbasemodel.Quorum = (*Quorum)(nil)
@@ -94,6 +98,20 @@ func (q *Quorum) ReachedPoint() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.reachedPoint
+}
+
+// Point returns the time at which Follow will stop. It is known when Follow first calls its sink.
+func (q *Quorum) Point() time.Time {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.end
+}
+
+// Revision returns a number that changes whenever the sessions, or the znodes that they own, may have.
+func (q *Quorum) Revision() int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.revision
 }
 
 // resumeAtPoint makes r end at the point that Follow has reached.

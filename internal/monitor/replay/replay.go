@@ -89,7 +89,7 @@ func (q *Quorum) replaySince(
 // play publishes the tree, and the changes from there up to files.last.
 func (r *replay) play(ctx context.Context, files *reading) error {
 	q, tree := r.q, r.tree
-	q.set(func() { q.tree, q.scope, q.children = tree, r.scope, nil })
+	q.set(func() { q.tree, q.scope, q.children, q.revision = tree, r.scope, nil, q.revision+1 })
 	r.sink.Reset()
 	if tree.Whole() {
 		made, err := files.treeTime(tree)
@@ -188,7 +188,7 @@ func (r *replay) clamp(at time.Time) time.Time {
 
 // advance moves the clock towards until, through a period without changes.
 func (r *replay) advance(until time.Time) {
-	for r.begun {
+	for r.begun && !r.q.o.PointOnly {
 		next, changed := r.schedule.next()
 		if !next.Before(until) {
 			return
@@ -215,6 +215,9 @@ func (r *replay) apply(txn *datatree.Txn) {
 	r.q.set(func() {
 		r.q.author = hbasemodel.Author{Session: hbasemodel.SessionID(txn.Session), Address: r.tree.Client(txn).Address}
 		r.q.now, changes = at, r.tree.Apply(txn)
+		if !r.begun || len(txn.Clients) > 0 || !r.onlyWALs(changes) {
+			r.q.revision++
+		}
 	})
 	switch {
 	case r.begun:
