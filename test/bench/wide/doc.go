@@ -3,6 +3,7 @@
 // The package's two tests fail if there is a command or a route that the benchmark cannot call.
 //
 //	make bench NAME=wide BENCHFLAGS='-sizes 10 -only snapshot'
+//	make bench NAME=wide BENCHFLAGS='-only zk-data'
 //
 // It needs Linux's /proc. A cell of its table has one figure for each size. Memory includes what earlier calls have
 // left, and the row "idle" shows a member's background work. Calls that need less than 1.5 s of CPU, and let the client

@@ -69,6 +69,7 @@ func start(b *testing.B, size int) *quorum {
 	}
 	peer.Need(b, send(q.writer, all...))
 	q.filledAt = time.Now()
+	q.writePeriods(b)
 	return q
 }
 

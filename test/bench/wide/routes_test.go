@@ -19,7 +19,9 @@ import (
 )
 
 // unlinkedRoutes are the URLs that appear neither in the OpenAPI description nor as a link on a page.
-var unlinkedRoutes = []string{"/healthz", "/readyz", "/metrics", "/live", "/data", "/?at=THEN"}
+var unlinkedRoutes = []string{
+	"/healthz", "/readyz", "/metrics", "/live", "/data", "/?at=THEN", "/v1/watchers?limit=10",
+}
 
 // routePattern matches source code that registers an HTTP handler for a fixed path.
 var routePattern = regexp.MustCompile(`\.Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)

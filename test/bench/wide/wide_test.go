@@ -106,6 +106,7 @@ func (q *quorum) calls(b *testing.B) []call {
 		c.needs = s.needs
 		all = append(all, c)
 	}
+	all = append(all, q.periodCalls()...)
 	const setting = "watches: a client sets them"
 	watched := []call{{name: setting, run: q.watch}}
 	for _, c := range all {
