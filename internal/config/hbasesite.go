@@ -68,9 +68,13 @@ func (z *zooCfg) fromHBaseSite(text string) (*properties.Properties, error) {
 				"give the ZooKeeper's own zoo.cfg, or leave out --zoo-cfg to use the defaults"))
 	}
 	z.Warnings = append(z.Warnings, site.warnings...)
-	if strings.EqualFold(site.get(siteDistributed), "false") {
-		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s is false, so HBase's master starts a ZooKeeper of its "+
-			"own: set it to true", z.path, siteDistributed))
+	if value := site.get(siteDistributed); !strings.EqualFold(value, "true") && !reference.MatchString(value) {
+		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: %s is %s, so HBase's master starts a ZooKeeper of its "+
+			"own: set it to true", z.path, siteDistributed, cmp.Or(value, "false by default")))
+	}
+	if name := z.siteNames["maxSessionTimeout"]; name == sitePrefix+"maxSessionTimeout" {
+		z.Warnings = append(z.Warnings, fmt.Sprintf("%s: hquorum follows %s, but HBase's own ZooKeeper ignores it and "+
+			"allows 90 s: set %s instead", z.path, name, siteTimeout))
 	}
 	if cfg["maxClientCnxns"] == "" {
 		cfg["maxClientCnxns"], z.siteNames["maxClientCnxns"] = "300", "HBase's default"

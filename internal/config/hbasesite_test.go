@@ -23,7 +23,8 @@ func site(settings ...string) string {
 
 func TestHBaseSite(t *testing.T) {
 	clean := site("hbase.rootdir", "hdfs://${nn}/hbase", "hbase.tmp.dir", "/data", sitePrefix+"clientPort", "2222",
-		sitePrefix+"dataDir", "${hbase.tmp.dir}/zk", siteTimeout, "120000", siteQuorum, "zk1")
+		sitePrefix+"dataDir", "${hbase.tmp.dir}/zk", siteTimeout, "120000", siteQuorum, "zk1",
+		siteDistributed, "TRUE", sitePrefix+"maxSessionTimeout", "40000")
 	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(clean)
 	if err != nil {
 		t.Fatal(err)
@@ -107,6 +108,9 @@ func TestHBaseSiteReportsWhatItCannotRead(t *testing.T) {
 		{site(siteQuorum, "${env.HQUORUM_NOT_SET}"), "does not define ${env.HQUORUM_NOT_SET}"},
 		{site(siteQuorum, "zk1:2181 zk2:2181"), siteQuorum + `: "zk1:2181 zk2:2181" is not a host`},
 		{site(siteQuorum, "zk1", siteDistributed, "false"), "starts a ZooKeeper of its own"},
+		{one, "distributed is false by default, so HBase's master starts a ZooKeeper"},
+		{site(siteQuorum, "zk1", siteDistributed, "yes"), "starts a ZooKeeper of its own"},
+		{site(sitePrefix+"maxSessionTimeout", "40000"), "set " + siteTimeout + " instead"},
 		{site(siteTimeout, "soon"), siteTimeout + `: "soon"`},
 		{site(siteQuorum, "zk1", sitePrefix+"clientport", "1"), "ignored: " + sitePrefix + "clientport"},
 	} {
@@ -130,7 +134,8 @@ func TestPortsInQuorum(t *testing.T) {
 			warning: "port 2281, but this server listens on :2222"},
 		{quorum: "zk1:2281", yaml: "listen: ':2222'", listen: ":2222", warning: "HBase calls port 2281"},
 	} {
-		o, warnings, err := fill(t, nil, nil, c.yaml, site(siteQuorum, c.quorum, sitePrefix+"clientPort", c.clientPort))
+		o, warnings, err := fill(t, nil, nil, c.yaml,
+			site(siteQuorum, c.quorum, sitePrefix+"clientPort", c.clientPort, siteDistributed, "true"))
 		got := strings.Join(warnings, "\n")
 		if err != nil || o.Listen[0] != c.listen || !strings.Contains(got, c.warning) || c.warning == "" &&
 			got != "" {
