@@ -118,10 +118,10 @@ type Slow struct {
 // The limits that a connection may be refused for.
 var (
 	errTooMany = refuse("too many connections",
-		"raise --max-cnxns (maxCnxns); the four-letter word cons lists them")
+		"raise --max-cnxns (maxCnxns); hquorum sessions lists the clients")
 	errTooManyFrom = refuse("too many connections from this address",
 		"raise --max-client-cnxns (maxClientCnxns), or look for a client there that leaks connections; "+
-			"the four-letter word cons lists them")
+			"hquorum sessions lists the clients")
 )
 
 // Hub holds the connections of a server.
