@@ -359,6 +359,28 @@ func TestUnreachablePortIsReported(t *testing.T) {
 	})
 }
 
+// A busy machine can make one connection time out. That must not make a process look dead when it changes its server.
+func TestProcessWithAnOpenConnectionIsNotUnreachable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := &ports{}
+		s := open(t, crashConfig("a", all), memstore.NewServer(memstore.Options{}).Open("/x/", nil))
+		defer s.Close()
+		createRS(t, s)
+		p := startProcess(t, s, all, 1, accepts, time.Hour)
+		all.set(p.address, silent)
+		time.Sleep(time.Minute) // the idle connection cannot be renewed
+		all.set(p.address, accepts)
+		time.Sleep(10 * time.Second)
+		p.cutOff(s)
+		time.Sleep(3 * time.Second)
+		for _, x := range s.Sessions() {
+			if len(x.Unreachable) > 0 {
+				t.Errorf("got the unreachable ports %q; want none", x.Unreachable)
+			}
+		}
+	})
+}
+
 // If all processes die, no crash is proved. They keep their sessions, and are reported as unreachable.
 func TestAllProcessesDie(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -267,7 +267,8 @@ func (d *Detector) unseen() map[znode.SessionID]Undetectable {
 	for id, p := range d.processes {
 		switch err, lasted := p.failure.err, time.Since(p.failure.since); {
 		case !p.absentSince.IsZero():
-			if err != nil && lasted >= refusedReportDelay && p.ports != nil {
+			// While the idle connection is open, err may be from its last renewal, up to a minute ago.
+			if err != nil && lasted >= refusedReportDelay && p.ports != nil && p.idleConn != idleConnOpen {
 				unseen[id] = Undetectable{Unreachable: p.names}
 			}
 		case p.proxied() && p.ports != nil:
