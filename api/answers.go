@@ -51,6 +51,13 @@ type List[R any] struct {
 	Rows []*R   `json:"rows"`
 }
 
+// Procedures is the answer to …/procedures. Its rows are the snapshots, flushes and log rolls that have znodes.
+type Procedures struct {
+	List[hbasemodel.Procedure]
+	Master *hbasemodel.MasterProcedures `json:"master,omitempty" doc:"missing unless the master listed its procedures"`
+	Listed time.Time                    `json:"listed,omitzero" doc:"when the master listed them"`
+}
+
 // Masters is the answer to …/master.
 type Masters struct {
 	State    hbasemodel.State                  `json:"state"`

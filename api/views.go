@@ -43,7 +43,8 @@ func (s *service) views(api huma.API) {
 	s.tables(api)
 	rows(s, api, "/meta", "Where hbase:meta is", (*hbasemodel.Model).MetaLocations)
 	rows(s, api, "/namespaces", "Namespaces", (*hbasemodel.Model).Namespaces)
-	rows(s, api, "/procedures", "Snapshots, flushes and log rolls in progress", (*hbasemodel.Model).Procedures)
+	plain(s, api, "/procedures", "The master's procedures, and the snapshots and flushes that use znodes",
+		(*hbasemodel.Model).Snapshot, s.procedures)
 	rows(s, api, "/splitwal", "WALs of dead servers that are to be split", (*hbasemodel.Model).SplitTasks)
 	rows(s, api, "/recovering", "Regions whose edits are being replayed, HBase 1.x", (*hbasemodel.Model).RecoveringRegions)
 	rows(s, api, "/draining", "Region servers that take no more regions", (*hbasemodel.Model).Draining)
@@ -82,6 +83,21 @@ func (s *service) views(api huma.API) {
 			}
 			return &Anomalies{s.l.State(), a}, nil
 		})
+}
+
+func (s *service) procedures(v *hbasemodel.Snapshot) *Procedures {
+	all := &Procedures{List: *list(s.l.State(), v.Procedures), Master: v.MasterProcedures()}
+	if all.Master != nil {
+		all.Listed = v.Probes.Master.At
+	}
+	switch k := &all.Keeping; {
+	case k.Availability != hbasemodel.NotKept || k.Hidden:
+	case all.Master != nil:
+		k.Availability = hbasemodel.Absent
+	default:
+		k.Reason += ", and no master has listed its procedures"
+	}
+	return all
 }
 
 func (s *service) masters(api huma.API) {

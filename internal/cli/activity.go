@@ -5,9 +5,21 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 )
 
-func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) []section {
+func showProcedures(p *page, v *api.Procedures) (all []section) {
+	if v.Master != nil {
+		t := newTable("BEGAN", "PROCEDURE")
+		for _, r := range v.Master.Rows {
+			t.row(p.ago(r.Since), r.String())
+		}
+		text := "the master has " + textfmt.Count(v.Master.Count, "unfinished procedure", "unfinished procedures")
+		all = []section{{"Procedures of the master", t, []string{p.withAge(text, "listed", v.Listed)}}}
+		if len(v.Rows) == 0 && !v.Keeping.Hidden {
+			return all
+		}
+	}
 	t := newTable("KIND", "NAME", "TABLE", "BEGAN", "JOINED", "DONE", "STATE", "PROBLEM")
 	for _, r := range v.Rows {
 		state := cell{text: "running"}
@@ -17,7 +29,7 @@ func showProcedures(p *page, v *api.List[hbasemodel.Procedure]) []section {
 		t.row(r.Kind, r.Name, r.Table, p.ago(r.Since), len(r.Acquired),
 			fmt.Sprintf("%d of %d", len(r.Reached), len(r.Acquired)), state, problemCell(r.Origin))
 	}
-	return []section{listSection("", t, v.Keeping)}
+	return append(all, listSection("", t, v.Keeping))
 }
 
 func showSwitches(p *page, s *api.Switches) []section {

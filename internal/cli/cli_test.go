@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"maps"
 	"net/http/httptest"
@@ -148,6 +149,32 @@ func TestTables(t *testing.T) {
 			}
 			golden(t, c.name, out)
 		})
+	}
+}
+
+func TestProceduresComeFromTheMaster(t *testing.T) {
+	q := newQuorum()
+	stock(q, "/hbase", "2.6.4")
+	url, l := serve(t, q)
+	const unlisted = "no master has listed"
+	if _, _, err := run(t, nil, "procedures", "--admin", url); !strings.Contains(fmt.Sprint(err), unlisted) {
+		t.Errorf("without an answer of the master: got %v; want an error that says %q", err, unlisted)
+	}
+	masters, err := l.Model().Masters("/hbase")
+	if err != nil {
+		t.Fatal(err)
+	}
+	create := hbasemodel.MasterProcedure{ID: 12, Class: "CreateTableProcedure", Table: "t", Since: noon}
+	for want, rows := range map[string][]hbasemodel.MasterProcedure{
+		"0 unfinished procedures": nil, "CreateTableProcedure 12 for table t": {create},
+	} {
+		l.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
+			Epoch: masters.Active.Epoch, At: noon,
+			Procedures: &hbasemodel.MasterProcedures{Count: len(rows), Rows: rows},
+		}})
+		if out, _, err := run(t, nil, "procedures", "--admin", url); err != nil || !strings.Contains(out, want) {
+			t.Errorf("got %q, %v; want %q", out, err, want)
+		}
 	}
 }
 

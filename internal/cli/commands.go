@@ -53,7 +53,7 @@ second. It also names the busiest region.`,
 			Example: `  hquorum namespaces`,
 		}, "/namespaces", showNamespaces),
 		listCommand(e, &cobra.Command{
-			Use: "procedures", Short: "Snapshots, flushes and log rolls in progress",
+			Use: "procedures", Short: "The master's procedures, snapshots and flushes in progress",
 			Example: `  hquorum procedures`,
 		}, "/procedures", showProcedures),
 		listCommand(e, &cobra.Command{

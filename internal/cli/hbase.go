@@ -168,7 +168,7 @@ func serversToProbe(command string) probe.Wanted {
 	switch command {
 	case "doctor", "status":
 		return func(payload.ServerName, bool) bool { return true }
-	case "masters", "tables", "namespaces", "switches", "replication", "rs":
+	case "masters", "tables", "namespaces", "switches", "replication", "procedures", "rs":
 		return func(_ payload.ServerName, active bool) bool { return active }
 	}
 	return nil

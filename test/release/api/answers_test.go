@@ -83,7 +83,7 @@ func checkRoutes(t *testing.T, server *peer.Hquorum, moment string) {
 }
 
 // checkCommands runs the manual's read-only command lines, except those that name a file or a placeholder. It
-// leaves out procedures, which refuses on HBase 2.6, and waits for a healthy verdict only on a real HBase.
+// leaves out procedures, which needs a master that answers, and waits for a healthy verdict only on a real HBase.
 func checkCommands(t *testing.T, server *peer.Hquorum, moment string, java bool) {
 	readOnly := regexp.MustCompile(`^(diff|doctor|events|health|history|incident|locate|masters|meta|others|` +
 		`quorum|replication|rs|sessions|status|tree|watches|znode)\b`)
