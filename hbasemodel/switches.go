@@ -1,6 +1,12 @@
 package hbasemodel
 
-import "github.com/hquorum/hquorum/internal/hbase/znodes"
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hquorum/hquorum/internal/hbase/znodes"
+)
 
 // Switch is a switch that a master keeps, on where it has never been changed.
 type Switch struct {
@@ -41,6 +47,14 @@ var switches = []struct {
 	{"split", "switch/split", support{until: release{2, 6}, after: masterRegion, absent: neverTurned}},
 }
 
+// throttleHasMoved reports whether a version keeps the switch rpc-throttle in the master's region. That change came in
+// patch releases: 2.6.8 and 3.0.1 (HBASE-30409).
+func throttleHasMoved(version string) bool {
+	v := make([]int, 3)
+	_, _ = fmt.Sscanf(version, "%d.%d.%d", &v[0], &v[1], &v[2]) // an unreadable version counts as an old one
+	return slices.Compare(v, []int{2, 6, 8}) >= 0 && !slices.Equal(v, []int{3, 0, 0})
+}
+
 func (c *cluster) switchRows(o Observed) *Switches {
 	v := &Switches{Observed: o, Rows: make([]*Switch, 0, len(switches))}
 	for _, s := range switches {
@@ -50,6 +64,9 @@ func (c *cluster) switchRows(o Observed) *Switches {
 		}
 		n, rows := c.nodes[s.rel], 0
 		s.support.homes = []string{s.rel}
+		if s.name == "rpc-throttle" && slices.ContainsFunc(slices.Collect(maps.Keys(c.versions)), throttleHasMoved) {
+			s.support.until, s.support.after = s.support.since, masterRegion
+		}
 		if n != nil && !n.origin.Hidden {
 			rows = 1
 		}

@@ -31,6 +31,10 @@ func (i *masterQuery) inventory(
 		now.Tables = i.tables(ctx, cmp.Or(before, now).Tables)
 		now.Namespaces = i.namespaces(ctx)
 	}
+	if out := (&hbaserpc.Flag{}); now.Switches != nil && i.hasThrottle(now.Tables) &&
+		i.tryCall(ctx, "IsRpcThrottleEnabled", &hbaserpc.Empty{}, out) {
+		now.Switches["rpc-throttle"] = out.On
+	}
 	if i.unresponsive || reflect.DeepEqual(now, before) {
 		return before
 	}
@@ -57,6 +61,22 @@ func (i *masterQuery) switches(ctx context.Context) map[string]bool {
 		return nil
 	}
 	return on
+}
+
+// hasThrottle reports whether to ask the master for the switch rpc-throttle: the quorum does not have it, and the table
+// of quotas exists. A master without quotas would log a warning for each call. tables is nil unless it has listed them.
+func (i *masterQuery) hasThrottle(tables []*hbasemodel.Table) bool {
+	s, err := i.o.Model.Snapshot(i.parent)
+	if err != nil {
+		return false
+	}
+	if tables == nil {
+		tables = s.Tables.Rows
+	}
+	quotas := func(t *hbasemodel.Table) bool { return t.Name == "hbase:quota" }
+	return slices.ContainsFunc(tables, quotas) && slices.ContainsFunc(s.Switches.Rows, func(s *hbasemodel.Switch) bool {
+		return s.Name == "rpc-throttle" && (s.Keeping.Reported || s.Keeping.Availability == hbasemodel.NotKept)
+	})
 }
 
 // maxStateCalls bounds how many tables a visit asks for their state one by one.

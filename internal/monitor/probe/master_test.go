@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -113,4 +114,65 @@ func TestFirstMasterIsCalled(t *testing.T) {
 		time.Sleep(2 * visitInterval)
 		w.expect(0, "A1", "safe mode")
 	})
+}
+
+// A member that hangs leaves its note, and the others show its results until they take over.
+func TestResumedMasterIsCalledAsSoonAsAMemberTakesOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "2.5.0", 1, 2)
+		stopFirst := w.run(0)
+		w.run(1)
+		time.Sleep(time.Minute)
+		w.set(func() { w.answers["m"] = errHang })
+		time.Sleep(2*time.Minute + tickInterval/2)
+		w.expect(1, "C1 The active master")
+		for last := w.snapshot(1).Probes; w.snapshot(1).Probes == last; { // until the first member has just posted
+			time.Sleep(tickInterval)
+		}
+		var notes map[string][]byte
+		w.set(func() { notes = w.notes["0"] })
+		stopFirst()
+		w.set(func() { w.notes["0"], w.answers["m"] = notes, nil })
+		time.Sleep(takeoverTimeout + claimDelay + 2*tickInterval)
+		if got := w.snapshot(1).Probes.Failures; len(got) > 0 {
+			t.Errorf("got %+v after the takeover; want no failure", got)
+		}
+	})
+}
+
+func TestThrottleIsAskedForWhereOnlyTheMasterHasIt(t *testing.T) {
+	for _, c := range []struct {
+		version, table string
+		want           hbasemodel.Availability
+	}{
+		{"3.0.1", "quota", hbasemodel.Kept},
+		{"2.6.8", "quota", hbasemodel.Kept},
+		{"3.0.1", "acl", hbasemodel.NotKept}, // without quotas, each call would cause a warning in the master's log
+		{"3.0.0", "quota", hbasemodel.Absent},
+		{"2.6.4", "quota", hbasemodel.Absent},
+	} {
+		inWorld(t, c.version, 1, func(w *world) {
+			w.quorum.Write("/hbase/table/hbase:"+c.table, payload.Table{}, 0)
+			w.set(func() {
+				w.replies["GetTableNames"] = func(hbaserpc.Flag) hbaserpc.Message {
+					names := []payload.TableName{{Namespace: "hbase", Qualifier: c.table}}
+					return &hbaserpc.GetTableNamesResponse{Tables: names}
+				}
+			})
+			for _, on := range []bool{true, false} {
+				w.set(func() {
+					w.replies["IsRpcThrottleEnabled"] = func(hbaserpc.Flag) hbaserpc.Message {
+						return &hbaserpc.Flag{On: on}
+					}
+				})
+				time.Sleep(visitInterval)
+				asked, wantAsked := false, c.want == hbasemodel.Kept
+				w.set(func() { asked = len(w.visits["m IsRpcThrottleEnabled"]) > 0 })
+				got := w.snapshot(0).Switches.Rows[3]
+				if got.Keeping.Availability != c.want || asked != wantAsked || asked && got.On != on {
+					t.Errorf("%+v, on: %t: got %+v, asked: %t; want asked: %t", c, on, got, asked, wantAsked)
+				}
+			}
+		})
+	}
 }

@@ -108,7 +108,9 @@ func (s *coordinator) follow(p *Prober, now time.Time) bool {
 	if note := s.board.Peers(inventoryTopic)[leader]; !bytes.Equal(note, s.inventory.note) {
 		s.inventory.note, s.inventory.byParent = note, decode[map[string]*hbasemodel.Inventory](note)
 	}
-	s.leading, s.visitNotBefore = false, now.Add(visitInterval) // the leader may have called any server just now
+	// The leader may have called any server just now, unless its next note is overdue.
+	overdue := max(now.Sub(s.notes[leader].since)-visitInterval, 0)
+	s.leading, s.visitNotBefore = false, now.Add(visitInterval-overdue)
 	for parent, c := range p.clusters {
 		p.forgetServers(c)
 		c.probes, c.inventory = s.leaderResults.Probes[parent], s.inventory.byParent[parent]

@@ -162,6 +162,7 @@ func (w *world) serve() {
 	})
 	for _, method := range []string{
 		"GetTableNames", "GetTableState", "IsBalancerEnabled", "IsMasterInMaintenanceMode", "ListReplicationPeers",
+		"IsRpcThrottleEnabled",
 	} {
 		answer(method, func() hbaserpc.Message { return w.reply(method, hbaserpc.Flag{}) })
 	}
