@@ -181,6 +181,9 @@ func (e event) harmless() bool {
 // killed reports whether the event is the death of a process that gave no reason.
 func (e event) killed() bool { return e.left != nil && e.left.Crashed && e.left.Exit == "" }
 
+// hang reports whether the event is a server's silence, or its departure after a pause.
+func (e event) hang() bool { return e.rule() == "R6" || e.left != nil && e.left.Paused }
+
 // restored reports whether the event is a departure that a restore has caused.
 func (e event) restored() bool { return e.left != nil && serverstate.Restored(e.left) }
 

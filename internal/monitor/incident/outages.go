@@ -134,12 +134,27 @@ func (o *outage) includes(e event) bool {
 	if !o.concerns(e) && (e.member != nil || !slices.ContainsFunc(o.events, event.stopsQuorum)) {
 		return false // the other members serve HBase, even if its server has shared a machine with the one that failed
 	}
+	if o.hadEndedBefore(e) {
+		return false
+	}
 	explains := func(c event) bool { return c.finding() != nil && c.finding().Rule == e.finding().Cause }
 	if o.severity != doctor.Critical && o.cannotCause(e) {
 		return e.from.Sub(o.lastFailureAt) <= slack
 	}
 	return e.from.Sub(o.until) >= -slack || e.from.Sub(o.lastFailureAt) <= maxEffectDelay ||
 		e.consequence() && slices.ContainsFunc(o.events, explains)
+}
+
+// hadEndedBefore reports whether the outage is a server's hang that was over when another hang began. Only hangs that
+// overlap suggest a common cause.
+func (o *outage) hadEndedBefore(e event) bool {
+	overlaps := func(own event) bool {
+		if own.left != nil { // it lasts until the server is back
+			own.until = own.left.Left
+		}
+		return own.hang() && !own.until.Before(e.from)
+	}
+	return e.hang() && o.cause().hang() && !slices.ContainsFunc(o.events, overlaps)
 }
 
 // cannotCause reports whether a failure is a crash that nothing foreshadowed, or a server's silence after a crash.

@@ -177,6 +177,40 @@ func TestCrashDoesNotCauseAPause(t *testing.T) {
 	wantOutages(t, f, "found by R6|crashed")
 }
 
+// twoHangs returns facts in which one server hangs from minute 9 until an operator ends its session in minute 10. It
+// is back in minute 13. Another one hangs from the given time until its session expires in minute 12.
+func twoHangs(t *testing.T, second time.Time) *Facts {
+	f := quietFacts(t)
+	q, model := sourcetest.NewQuorum(func() time.Time { return minute(0) }), hbasemodel.New(hbasemodel.Options{})
+	q.Cluster(3, 0)
+	for n, d := range []hbasemodel.Departure{
+		{Heard: minute(9), Left: minute(10), EndedBy: "ann@zk1"}, {Heard: second, Left: minute(12)},
+	} {
+		server, p := sourcetest.Server(n+1), problem("R6", doctor.Critical, 0, 0)
+		d.Cause, d.Paused = hbasemodel.CauseExpired, true
+		q.Leave("/hbase/rs/"+server.String(), d)
+		p.Subject, p.Since, p.Over = server.String(), d.Heard, d.Left
+		f.Problems = append(f.Problems, p)
+		f.Events = append(f.Events,
+			hbasemodel.Event{Time: minute(13 + n), Kind: hbasemodel.RegionServerRestarted, Server: server})
+	}
+	q.Tell(model)
+	f.Snapshot, _ = model.Snapshot("/hbase")
+	return f
+}
+
+func TestHangsAreOneOutageOnlyIfTheyOverlap(t *testing.T) {
+	wantOutages(t, twoHangs(t, minute(10).Add(30*time.Second)), "ended by ann@zk1", "cause: it paused")
+
+	f := twoHangs(t, minute(9).Add(20*time.Second))
+	wantOutages(t, f, "ended by ann@zk1")
+	for _, e := range BuildEventLog(f).Outages[0].Entries {
+		if e.Count > 1 && strings.Contains(e.Text, "paused") {
+			t.Errorf("got %q, %q; want separate entries, because only one session was ended by hand", e.Text, e.Details)
+		}
+	}
+}
+
 func TestRestoreIsNamed(t *testing.T) {
 	restore := []membership.MemberEvent{{Time: minute(10), Kind: membership.MemberRestored, From: minute(5)}}
 	const named = "restored from a snapshot that was 5 min old"

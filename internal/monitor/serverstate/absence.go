@@ -69,8 +69,12 @@ func absent(s *hbasemodel.Snapshot, of roles) (all []*hbasemodel.Leaver) {
 	return all
 }
 
-// Unplanned reports whether a departure cannot have been a normal stop. A master's normal stop can look like a crash.
-func Unplanned(l *hbasemodel.Leaver) bool { return l.Failed() && (!l.Crashed || !isMaster(l)) }
+// Unplanned reports whether a departure cannot have been a normal stop. A master's normal stop can look like a crash,
+// after which hbase-daemon.sh may delete its znode.
+func Unplanned(l *hbasemodel.Leaver) bool {
+	died := l.Crashed || l.Cause == hbasemodel.CauseDeleted && l.Connection == hbasemodel.ConnectionEnded
+	return l.Failed() && (!died || !isMaster(l))
+}
 
 // Restored reports whether a server's session ended because the quorum went back to older data.
 func Restored(l *hbasemodel.Leaver) bool {
@@ -104,7 +108,7 @@ var variableWords = regexp.MustCompile(`\S*\d\S*`)
 // DepartureKey returns a key that is equal for servers of one role that left for the same reason.
 func DepartureKey(l *hbasemodel.Leaver) string {
 	reason, _, _ := strings.Cut(l.AbortReason, ";") // the cause that follows names the server's own files
-	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), Restored(l),
+	return fmt.Sprint(l.Role, l.Words(), l.Paused, l.MachineLost.IsZero(), Restored(l), l.EndedBy,
 		variableWords.ReplaceAllString(reason, ""))
 }
 
