@@ -29,7 +29,7 @@ func access(t Thresholds) []Rule {
 			Advice: "Set zookeeper.znode.parent in the client's hbase-site.xml to $PARENT, or put the cluster's " +
 				"hbase-site.xml on its classpath. If a replication peer names that parent, check its cluster key, " +
 				"and whether that cluster runs." + endsAfter(t.Recent),
-			check: &check{needs: traffic, find: mismatches},
+			check: &check{needs: traffic, exceptJobs: true, find: mismatches},
 		},
 		{
 			ID: "Z2", Name: "access-mixed", Severity: Warning, outage: canCause,

@@ -47,16 +47,18 @@ func bounds(t Thresholds) []Rule {
 			check: &check{find: largeZnodes},
 		},
 		{
-			ID: "B3", Name: "many-watches-or-connections", Severity: Warning, outage: cannotCause,
+			ID: "B3", Name: "many-watches-or-connections", Severity: Info, outage: cannotCause,
 			When: fillIn("A session has more than %v watches, or the quorum more than %v. Or one host uses more "+
-				"than %v of maxClientCnxns, or opens more than %v sessions a minute.",
+				"than %v of maxClientCnxns, or opens more than %v sessions a minute. This is a warning when "+
+				"a host has reached maxClientCnxns.",
 				t.SessionWatches, t.Watches, t.ConnectionShare, t.Openings),
 			Explanation: "Watches cost the quorum memory, and all watches of a znode fire at once. Up to HBase 2.4, " +
 				"every region server watches every other. The quorum refuses more than maxClientCnxns connections " +
 				"from one host, and this may hit a region server. A client that opens a session for each request " +
 				"keeps the quorum busy with sessions.",
 			Advice: "To see which clients these are, run `hquorum sessions` and `hquorum watches`. Let programs " +
-				"share one connection and close it. If many processes run on one host, raise maxClientCnxns.",
+				"share one connection and close it. If many processes run on one host, raise maxClientCnxns " +
+				"(`hquorum serve --max-client-cnxns`).",
 			check: &check{find: manyWatches},
 		},
 		{
@@ -174,11 +176,13 @@ func manyConnections(x *evaluation) {
 			if p.server != "" {
 				at = " to " + p.server
 			}
-			x.add(finding{
-				subject: "connections from " + p.host + at,
-				summary: fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d",
-					p.host, n, at, x.About.MaxClientCnxns),
-			})
+			f := finding{subject: "connections from " + p.host + at}
+			f.summary = fmt.Sprintf("%s has %d connections%s; maxClientCnxns allows %d",
+				p.host, n, at, x.About.MaxClientCnxns)
+			if n >= x.About.MaxClientCnxns {
+				f.severity, f.detail = Warning, " Further clients on that host are refused."
+			}
+			x.add(f)
 		}
 	}
 }

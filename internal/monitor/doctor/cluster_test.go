@@ -20,6 +20,7 @@ var start = time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 type cluster struct {
 	connection hbasemodel.Connection // of those who leave
 	endedBy    string
+	crashed    bool
 	t          testing.TB
 	m          *hbasemodel.Model
 	examiner   *Evaluator
@@ -154,7 +155,7 @@ func (p *cluster) leave(rel string, cause hbasemodel.Cause, by int64) {
 	p.m.Departed(hbasemodel.Departure{
 		Path: z.Path, Session: hbasemodel.SessionID(z.Stat.EphemeralOwner), Since: z.Stat.Ctime, Left: p.now, Cause: cause,
 		Address: p.addresses[z.Stat.EphemeralOwner], TimeoutMs: 90_000, Heard: p.now.Add(-time.Second), Connection: p.connection,
-		By: hbasemodel.SessionID(by), ByAddress: p.addresses[by], EndedBy: p.endedBy,
+		By: hbasemodel.SessionID(by), ByAddress: p.addresses[by], EndedBy: p.endedBy, Crashed: p.crashed,
 	})
 	p.vanish(rel)
 }

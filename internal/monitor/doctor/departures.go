@@ -50,7 +50,10 @@ func serversDown(x *evaluation) {
 	if !alike {
 		f.summary = who + " are down; " + short(lead.Name) + " " + departureVerb(lead)
 	}
-	if alike && serverstate.Restored(lead) {
+	if x.belongsToJob() {
+		f.advice = "Check the logs of the workers that are down, and start them again. If one is gone for good, add " +
+			textfmt.SilenceOption("R13=HOST") + "."
+	} else if alike && serverstate.Restored(lead) {
 		f.advice = startAfterRestore
 	}
 	if lead.AbortReason != "" {
@@ -77,7 +80,7 @@ func lastMaster(x *evaluation) {
 	l := down[0]
 	f := finding{subject: l.Name, since: l.Left, znodes: []string{x.path("backup-masters")}}
 	f.summary = "No backup master is left: " + short(l.Name) + " " + departureVerb(l)
-	if !l.Failed() {
+	if !l.Failed() || !serverstate.Unplanned(l) && x.recent(l.Left, x.t.Recent) { // it may be restarting
 		f.severity = Info
 	}
 	x.add(f)
@@ -255,6 +258,9 @@ func (x *evaluation) streaks(l loopPattern) map[string]*streak {
 			continue
 		}
 		s, life := all[d.Server.Address()], d.Left.Sub(d.Since)
+		if d.Role == hbasemodel.RoleMaster { // it may have waited as a backup
+			life = max(life, d.Left.Sub(d.Server.StartTime()))
+		}
 		if s == nil {
 			s = &streak{first: d, last: d}
 			all[d.Server.Address()] = s
@@ -300,7 +306,9 @@ func restartLoops(x *evaluation) {
 			f.summary = address + " restarts again and again"
 			f.detail = fmt.Sprintf(" It has left %d times in a row, lately within %s of its start. The last time: %s.",
 				s.lives, textfmt.Duration(s.longest), s.last.Explanation)
-			if l.failures || s.last.Exit == hbasemodel.ExitStopped {
+			if l.failures && !serverstate.Unplanned(s.last) {
+				f.severity = Info
+			} else if l.failures || s.last.Exit == hbasemodel.ExitStopped {
 				f.severity = Warning
 			}
 			x.add(f)

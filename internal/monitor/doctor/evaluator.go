@@ -25,6 +25,8 @@ type check struct {
 	// ifRunning means that the rule applies only while HBase runs. A running cluster repairs the condition by itself.
 	// After a shutdown the condition remains, and is harmless.
 	ifRunning bool
+	// exceptJobs means that the rule is about the behaviour of HBase, and does not apply to a job's parent znode.
+	exceptJobs bool
 	// keepAdvice means that a finding's own advice is not a repair, and so still applies when the finding is stale.
 	keepAdvice bool
 	// urgent sets Urgent in its findings.
@@ -180,7 +182,7 @@ func (e *Evaluator) apply(r Rule, x *evaluation) (found, pending []Anomaly) {
 		}
 	}
 	x.skipHidden(r.ID)
-	if len(x.skipped) == 0 && (!r.check.ifRunning || x.hbaseRuns()) {
+	if len(x.skipped) == 0 && (!r.check.ifRunning || x.hbaseRuns()) && (!r.check.exceptJobs || !x.belongsToJob()) {
 		r.check.find(x)
 	}
 	key := ruleRun{r.ID, x.forSilenced}

@@ -64,7 +64,9 @@ type MissingReasons struct {
 const EventWindow = time.Hour
 
 // UsesEvent reports whether any rule uses events of that kind.
-func UsesEvent(kind hbasemodel.EventKind) bool { return kind == hbasemodel.ClusterIDChanged }
+func UsesEvent(kind hbasemodel.EventKind) bool {
+	return kind == hbasemodel.ClusterIDChanged || kind == hbasemodel.MetaLost
+}
 
 // fact is a bit set of the kinds of data that a rule may need, and that are not always available.
 type fact uint16
@@ -319,6 +321,13 @@ func (x *evaluation) latestAt(at payload.ServerName) payload.ServerName {
 func (x *evaluation) hbaseRuns() bool {
 	c := x.Snapshot.Cluster
 	return c.Up || !c.HasHBase() && !c.Deleted()
+}
+
+// belongsToJob reports whether no HBase has used the parent znode. It then belongs to a job, or to a consumer that
+// poses as a replication peer. Only a consumer has an id without being an HBase.
+func (x *evaluation) belongsToJob() bool {
+	c := x.Snapshot.Cluster
+	return !c.HasHBase() && !c.Deleted() && (!c.Java || c.IDOrigin != nil)
 }
 
 // justStarted reports whether the cluster came up a short while ago, and may not be ready yet.

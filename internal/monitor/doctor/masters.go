@@ -26,7 +26,7 @@ func masters(t Thresholds) []Rule {
 				"there are two active masters.",
 			Advice: "Stop the old master process now. The other one carries on. To find out who deleted the znode, " +
 				"run `hquorum events`. `hquorum serve --guard` refuses such deletions.",
-			check: &check{needs: departures | sessions, find: masterDeleted},
+			check: &check{needs: departures | sessions, exceptJobs: true, find: masterDeleted},
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster, outage: canCause,
@@ -74,17 +74,18 @@ func masters(t Thresholds) []Rule {
 				"region servers may still talk to it.",
 			Advice: "Check whether the old process still runs, and kill it if it does not exit by itself. The usual " +
 				"reason is a long pause: look in its garbage collection log. Then start that master again.",
-			check: &check{find: zombies},
+			check: &check{exceptJobs: true, find: zombies},
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning, outage: cannotCause,
-			When: fillIn("%v masters were elected within %v, none of them after an orderly exit.",
+			When: fillIn("%v masters were elected within %v, none of them after an orderly exit. A master that "+
+				"was stopped can look like one that crashed, so neither counts, nor one whose cause is unknown.",
 				t.Elections, t.ElectionsWithin),
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the " +
 				"cluster again and restarts unfinished work. Often the same fault kills one after the other.",
 			Advice: "To see which masters were active and why each one left, run `hquorum masters`. Then look in " +
 				"the log of the one that left last." + endsAfter(t.ElectionsWithin),
-			check: &check{find: flapping},
+			check: &check{exceptJobs: true, find: flapping},
 		},
 		{
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup, outage: cannotCause,
@@ -109,7 +110,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second, outage: cannotCause,
-			When: "A master has been down for 30 s, and no backup is left. If it closed its session, this is a notice.",
+			When: fillIn("A master has been down for 30 s, and no backup is left. If it closed its session, this is "+
+				"a notice. If it was stopped or crashed, it is a notice for the first %v.", t.Recent),
 			Explanation: "If the active master fails too, nothing takes over. The warning lasts for 24 hours, and " +
 				"the notice for one.",
 			Advice: "Check the log of the master that is down, and start it again: `hbase-daemon.sh start master`.",
@@ -314,8 +316,7 @@ func flapping(x *evaluation) {
 	var last time.Time
 	terms := x.Snapshot.Terms.Rows // the newest first
 	for i, term := range terms {
-		orderly := i+1 < len(terms) && !(&hbasemodel.Departure{Cause: terms[i+1].Cause}).Failed()
-		if x.recent(term.Since, x.t.ElectionsWithin) && !orderly {
+		if x.recent(term.Since, x.t.ElectionsWithin) && (i+1 == len(terms) || x.endedUnplanned(terms[i+1])) {
 			servers = append(servers, term.Server.String())
 			last = term.Since
 		}
@@ -332,6 +333,14 @@ func flapping(x *evaluation) {
 			detail: " The latest first: " + listSome(servers) + ".",
 		})
 	}
+}
+
+// endedUnplanned reports whether a master's term is known not to have ended with a normal stop.
+func (x *evaluation) endedUnplanned(t *hbasemodel.Term) bool {
+	return slices.ContainsFunc(x.Snapshot.Departures.Rows, func(l *hbasemodel.Leaver) bool {
+		return l.Role == hbasemodel.RoleMaster && l.Czxid == t.Epoch && l.Since.Equal(t.Since) &&
+			l.Cause != hbasemodel.CauseUnknown && serverstate.Unplanned(l)
+	})
 }
 
 func staleBackups(x *evaluation) {
@@ -380,11 +389,11 @@ const fixStart = "Search the master's log for \"Failed to become active master\"
 	"not writable for HBase's user; its file system lacks hsync (for a trial without HDFS, set " +
 	"hbase.unsafe.stream.capability.enforce to false). Fix the cause, and start the master again."
 
-// comingUp reports whether HBase is in an ordinary start: its first master is not known to be ready, and no region
-// server has left.
+// comingUp reports whether HBase is in an ordinary start: its first master is not known to be ready, no region
+// server has left, and nobody has deleted the location of hbase:meta.
 func (x *evaluation) comingUp() bool {
 	c, active := x.Snapshot.Cluster, x.Snapshot.Masters.Active
-	if active == nil || wasReady(active.Readiness) || !x.recent(active.Since, x.t.Starting) {
+	if active == nil || wasReady(active.Readiness) || !x.recent(active.Since, x.t.Starting) || x.metaDeleted() {
 		return false
 	}
 	return (!c.Up || !c.UpSince.Before(active.Since)) && !x.lastServerLeft().After(active.Since)

@@ -31,7 +31,8 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T2", Name: "meta-not-open", Severity: Critical, For: t.MetaNotOpen, outage: canCause,
-			When: fillIn("hbase:meta is not open. For the first %v, this is a warning.", t.MetaNotOpen),
+			When: fillIn("hbase:meta is not open, or its znode is missing or damaged. For the first %v, this is a "+
+				"warning.", t.MetaNotOpen),
 			Explanation: "hbase:meta is not open, so clients cannot find regions. Normally it opens within seconds. " +
 				"If it takes longer, the server cannot open it, or no server tries.",
 			Advice: "Look in the log of the server that the znode names for why the region does not open (HDFS, " +
@@ -147,6 +148,9 @@ func metaNotOpen(x *evaluation) {
 		case m.Origin.Err != nil:
 			f.summary = fmt.Sprintf("HBase finds no server in %s: %s",
 				m.Origin.Path, strings.TrimPrefix(m.Origin.Problem, "payload: "))
+			if m.Replica == 0 {
+				f.advice = rewriteMeta
+			}
 		case m.State != payload.RegionOpen:
 			f.summary = fmt.Sprintf("%s is %s on %s", replica(m), m.State, short(m.Server.String()))
 			x.blameSettings(&f, metaTable)
@@ -155,12 +159,37 @@ func metaNotOpen(x *evaluation) {
 		}
 		x.add(f)
 	}
-	if a := x.Snapshot.Masters.Active; !has && a != nil && x.Snapshot.Cluster.HasHBase() && !x.justStarted() {
-		x.add(finding{
-			subject: x.path("meta-region-server"), znodes: []string{x.path("meta-region-server")},
-			summary: fmt.Sprintf("hbase:meta has no location, although %s is the active master", a.Server.Address()),
-		})
+	a := x.Snapshot.Masters.Active
+	if has || a == nil || !x.Snapshot.Cluster.HasHBase() {
+		return
 	}
+	f := finding{subject: x.path("meta-region-server"), znodes: []string{x.path("meta-region-server")}}
+	f.summary = fmt.Sprintf("hbase:meta has no location, although %s is the active master", a.Server.Address())
+	switch {
+	case wasReady(a.Readiness) || x.metaDeleted():
+		f.early, f.advice = Warning, rewriteMeta
+	case x.justStarted():
+		return
+	default:
+		f.early, f.advice = Warning, "If the master is still starting, look in its log for what it waits for. "+
+			"Otherwise: "+rewriteMeta
+	}
+	x.add(f)
+}
+
+// rewriteMeta is the advice if the znode of hbase:meta is lost. From HBase 2.5 on, a starting master copies the
+// location from its own region. Before, the znode is the only record, and a master that lacks it creates hbase:meta.
+const rewriteMeta = "From HBase 2.5 on, restart the active master: the next one writes the znode again. On earlier " +
+	"versions, restart no master, because that can damage hbase:meta. Run `move '1588230740'` in `hbase shell` " +
+	"instead, which moves hbase:meta to another region server."
+
+// metaDeleted reports whether the znode of hbase:meta is missing, and was deleted in the term of the active master.
+func (x *evaluation) metaDeleted() bool {
+	active := x.Snapshot.Masters.Active
+	return active != nil && serverstate.Meta(x.Snapshot) == nil &&
+		slices.ContainsFunc(x.Events, func(e hbasemodel.Event) bool {
+			return e.Kind == hbasemodel.MetaLost && e.Replica == 0 && !e.Time.Before(active.Since)
+		})
 }
 
 func metaGaps(x *evaluation) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // This file has the checks for unavailable regions and stuck procedures (A5 to A7, which assignment.go declares), and
@@ -35,12 +36,20 @@ func (x *evaluation) unavailable(faults ...hbasemodel.RegionFault) (groups hbase
 	x.needRegions("")
 	if x.probes.Census != nil {
 		for _, g := range x.probes.Census.Unavailable {
-			if slices.Contains(faults, g.Fault) && x.wants(g.Table) {
+			if slices.Contains(faults, g.Fault) && !x.hasReopened(g) && x.wants(g.Table) {
 				groups = append(groups, g)
 			}
 		}
 	}
 	return groups
+}
+
+// hasReopened reports whether a fault of hbase:meta comes from a reading that its znode has since contradicted. The
+// next reading can be over a minute late if the member that makes the calls hangs.
+func (x *evaluation) hasReopened(g hbasemodel.RegionGroup) bool {
+	meta := serverstate.Meta(x.Snapshot)
+	return g.Table == metaTable && meta != nil && serverstate.Serves(meta) &&
+		(g.Fault != hbasemodel.RegionNotServed || g.Server != meta.Server)
 }
 
 // isPersistent reports whether a fault is more than a passing state of HBase's normal work. A server that is stopping

@@ -86,7 +86,8 @@ func regionServers(t Thresholds) []Rule {
 				"does not is dead, paused or cut off. HBase replaces it only when its session has ended, and a " +
 				"server that still runs then aborts.",
 			Advice: "Look at the process (`jstat -gcutil PID 1000`), the machine's swap, and its network. If " +
-				"it does not recover, kill the process. If such pauses are normal, raise zookeeper.session.timeout.",
+				"it does not recover, kill the process. " + expireSession + " If such pauses are normal, raise " +
+				"zookeeper.session.timeout.",
 			check: &check{needs: sessions, urgent: true, find: nearExpiry, groupText: "are silent"},
 		},
 		{
@@ -150,7 +151,7 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R12", Name: "restart-loop", Severity: Critical, outage: canCause,
 			When: "A server has died 3 times in a row, each time within 2 min of its start. 5 failures in a row, " +
-				"each within 10 min of a start, are a warning.",
+				"each within 10 min of a start, are a warning, or a notice for a master that may have been stopped.",
 			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
 				"between, but its regions go offline every time.",
 			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +
@@ -322,6 +323,10 @@ var titles = map[hbasemodel.Role]string{
 	hbasemodel.RoleMaster: "The active master ", hbasemodel.RoleBackupMaster: "Backup master ",
 }
 
+// expireSession is advice for a silent server. The command refuses while any server on that host is heard from.
+const expireSession = "To have it replaced at once, run `hquorum expire HOST` on a machine of the quorum. That ends " +
+	"the sessions of all servers on the host, and works only if all are silent."
+
 func nearExpiry(x *evaluation) {
 	anyHeartbeat := false
 	for _, s := range x.Sessions {
@@ -358,6 +363,9 @@ func nearExpiry(x *evaluation) {
 		if dead {
 			presumeDead(&f, s)
 		}
+		if x.belongsToJob() {
+			f.advice = "Check the job's process, its machine and its network. " + expireSession
+		}
 		x.add(f)
 	}
 	// A running member also knows which sessions are silent at the other members.
@@ -376,7 +384,7 @@ func presumeDead(f *finding, s *hbasemodel.Session) {
 	f.detail = fmt.Sprintf(" Its connection has ended, and its port accepts no new ones. Its session expires after "+
 		"%s of silence.", textfmt.Duration(millis(s.TimeoutMs)))
 	f.advice = "Check whether the process runs (`jps`). If not, look at the end of its log, and in `dmesg` for the " +
-		"OOM killer, and start it again. If it does, check its network."
+		"OOM killer, and start it again. If it does, check its network. " + expireSession
 }
 
 func unreachableMachines(x *evaluation) {
@@ -403,15 +411,17 @@ func plainHost(host string) bool {
 	return strings.TrimLeft(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_:") == ""
 }
 
-// The advice depends on whether a region server has ever joined. One that cannot reach the master leaves no znode.
+// The advice depends on whether a region server has ever joined. One that cannot reach the master, or that the master
+// rejects, leaves no znode.
 const (
 	searchServerLogs = "search their logs for \"reportForDuty failed\", which means that they cannot reach the master."
-	restartServers   = "Start the region servers: `hbase-daemon.sh start regionserver`. If they run, " +
-		searchServerLogs
-	findServers = "If region servers run, " + searchServerLogs + " Then run `ss -ltnp` on its machine to see where " +
-		"it listens, make sure that no machine has its own name on the line for 127.0.1.1 in /etc/hosts, and check " +
-		"the firewalls. Without those words, compare their hbase.zookeeper.quorum and zookeeper.znode.parent with " +
-		"the master's. If none runs, start them: `hbase-daemon.sh start regionserver`."
+	startServers     = "`hbase-daemon.sh start regionserver`. If they exit, search their logs for \"ABORTING\". " +
+		"ClockOutOfSyncException there means that their clock is more than 30 s off the master's."
+	restartServers = "Start the region servers: " + startServers + " If they run, " + searchServerLogs
+	findServers    = "If no region server runs, start them: " + startServers + " If they run, " + searchServerLogs +
+		" Then run `ss -ltnp` on its machine to see where it listens, make sure that no machine has its own name on " +
+		"the line for 127.0.1.1 in /etc/hosts, and check the firewalls. Without those words, compare their " +
+		"hbase.zookeeper.quorum and zookeeper.znode.parent with the master's."
 )
 
 func noServers(x *evaluation) {

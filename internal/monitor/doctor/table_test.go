@@ -63,7 +63,7 @@ func TestRulesSayWhetherTheyCauseOutages(t *testing.T) {
 func TestHolding(t *testing.T) {
 	p := healthy(t)
 	p.examine()
-	p.vanish("meta-region-server") // T2, after a minute
+	p.write("meta-region-server-1", payload.MetaRegionServer{State: payload.RegionOpening}) // T2, after a minute
 	begin := p.now
 	if r := p.examine(); len(r.Anomalies) > 0 || len(of(r.Pending, "T2")) != 1 {
 		t.Fatalf("at once %v, pending %v", texts(r.Anomalies), texts(r.Pending))
@@ -77,9 +77,9 @@ func TestHolding(t *testing.T) {
 	if found := of(r.Anomalies, "T2"); len(found) != 1 || !found[0].Since.Equal(begin) || len(r.Pending) > 0 {
 		t.Fatalf("in time: %+v", r)
 	}
-	p.write("meta-region-server", payload.MetaRegionServer{Server: rs[0], State: payload.RegionOpen})
+	p.write("meta-region-server-1", payload.MetaRegionServer{Server: rs[0], State: payload.RegionOpen})
 	p.examine()
-	p.vanish("meta-region-server")
+	p.write("meta-region-server-1", payload.MetaRegionServer{State: payload.RegionOpening})
 	if r := p.examine(); len(r.Anomalies) > 0 || len(r.Pending) != 1 || !r.Pending[0].Since.Equal(p.now) {
 		t.Fatalf("anew: %+v", r)
 	}

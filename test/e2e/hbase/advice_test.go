@@ -29,6 +29,7 @@ func TestAdviceKeepsRows(t *testing.T) {
 		{"meta-recovery-lost", peer.HBase22, loseMetaRecovery},
 		{"closing-region", peer.HBase22, loseClosingRegion},
 		{"running-deleted", peer.HBase22, deleteRunning},
+		{"meta-location-deleted", peer.HBase24, deleteMetaLocation},
 		{"cluster-deleted", peer.HBase24, deleteCluster},
 		{"foreign-znodes", peer.HBase24, writeForeignZnodes},
 	} {

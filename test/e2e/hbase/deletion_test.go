@@ -41,6 +41,19 @@ func deleteRunning(s *stagedCluster) {
 	s.awaitHealthy()
 }
 
+// deleteMetaLocation follows the part of the advice that is meant for the cluster's version.
+func deleteMetaLocation(s *stagedCluster) {
+	s.must(s.zkcli("delete", "/hbase/meta-region-server"))
+	s.awaitFinding("T2", "restart the active master", "`move '1588230740'`")
+	if s.cluster.Options().Version == peer.HBase24 {
+		s.stage("move", "1588230740")
+	} else {
+		s.terminate(s.master)
+		s.restartDeadServers()
+	}
+	s.awaitHealthy()
+}
+
 // deleteCluster deletes /hbase while a peer has a backlog, of which the only copy is in oldWALs.
 func deleteCluster(s *stagedCluster) {
 	s.must(s.cluster.AddClass(s.ctx, "testdata/Sink.java"))

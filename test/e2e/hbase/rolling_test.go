@@ -35,7 +35,6 @@ func TestRollingRestartWaitsForEachServer(t *testing.T) {
 }
 
 func startRolling(t *testing.T, etcd ...string) *watchedCluster {
-	t.Setenv("HQUORUM_SILENCE", "B3") // the load opens new connections all the time
 	return startWatchedCluster(t, peer.HBaseOptions{
 		Masters: 2, RegionServers: 2, SessionTimeout: usualTimeout,
 	}, etcd...)
