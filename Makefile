@@ -99,7 +99,7 @@ bench.availability = TEST_SUITE=availability $(MEASURE) ./faults/availability -p
   -run 'TestTroubles/$(CASES)'
 bench.disks = TEST_SUITE=availability $(MEASURE) ./faults/availability -compare -run 'TestSlowDisks/$(CASES)'
 bench.parts = go test ./shim/... ./internal/zkserver/... ./internal/storage/... ./hbasemodel/... ./api \
-  ./internal/monitor ./internal/web/dashboard -run '^$$' -bench . -benchmem
+  ./internal/monitor/... ./internal/web/dashboard -run '^$$' -bench . -benchmem
 NAME := one
 ifndef bench.$(NAME)
 $(error NAME must be one of: $(sort $(patsubst bench.%,%,$(filter bench.%,$(.VARIABLES)))))

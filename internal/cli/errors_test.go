@@ -87,7 +87,8 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		{"events --follow --timeout 50ms --admin " + silent, nil, "did not answer within 50ms (--timeout)"},
 		{"rs --timeout 1s --zk " + silent, nil, "did not answer within 900ms"},
 		{"rs --timeout 0s", nil, "must be greater than 0"},
-		{"rs --admin " + several, nil, "several HBase clusters: choose one with --cluster: /hbase, /hbase-secure"},
+		{"zkdump --admin " + several, nil, "several HBase clusters: choose one with --cluster or HQUORUM_CLUSTER: " +
+			"/hbase, /hbase-secure"},
 		{"rs --cluster /nope --admin " + several, nil, "cluster under /nope, only under /hbase, /hbase-secure"},
 		{"rs --cluster nope --admin " + none, nil, "no HBase yet at " + strings.TrimPrefix(none, "http://") + " under /nope"},
 		{"rs --admin " + none, nil, "no HBase yet at " + strings.TrimPrefix(none, "http://") + ": it appears when a master starts"},

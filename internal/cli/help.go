@@ -51,11 +51,32 @@ func groupFlags(root *cobra.Command) {
 			return
 		}
 		var text strings.Builder
-		cmd.SetOut(&text)
+		root.SetOut(&text)
 		help(cmd, args)
-		cmd.SetOut(out)
+		root.SetOut(out)
 		cmd.Print(fitHelp(text.String(), width))
 	})
+}
+
+// checkCommands are the commands that are easily confused, each with the question that it answers.
+var checkCommands = [][2]string{
+	{"status", "is HBase healthy?"},
+	{"doctor", "what is wrong with HBase or the quorum, and what should I do?"},
+	{"health", "does this hquorum server accept clients?"},
+	{"check", "is hquorum's stored data intact?"},
+	{"check-backend", "could a server keep its data on this etcd, PD or disk?"},
+}
+
+// compareChecks ends the help of each of the checkCommands with the questions of all.
+func compareChecks(root *cobra.Command) {
+	text := "\n\nFive commands check something:"
+	for _, c := range checkCommands {
+		text += fmt.Sprintf("\n  %-13s  %s", c[0], c[1])
+	}
+	for _, c := range checkCommands {
+		cmd, _, _ := root.Find(c[:1]) // it exists
+		cmd.Long += text
+	}
 }
 
 // shortenDefaults writes the default durations of cmd and all its commands as the manual does: 1m, not 1m0s.

@@ -21,7 +21,6 @@ var foreignCommands = map[string]string{
 	"top":              "hquorum rs and hquorum tables show the load, and hquorum rs NAME the busiest regions",
 	"regions":          "hquorum rs NAME lists the regions of a server, and hquorum locate TABLE --all those of a table",
 	"clusters":         "hquorum status shows all clusters",
-	"peers":            "did you mean hquorum replication?",
 	"backup":           "did you mean hquorum snapshot save?",
 	"restore":          "did you mean hquorum snapshot restore?",
 	"ls":               "did you mean hquorum zk ls?",

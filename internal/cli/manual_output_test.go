@@ -85,7 +85,7 @@ func newScene(t *testing.T, name string) *simulation {
 			m.LagMs, m.FlushMs, m.DiskFree, m.Clients = 0.4, 0.9, 18<<30, 4+i
 		}
 	})
-	s.omitted = "rejected writes: --hbase-counters is off" // as on a default server
+	s.uncounted = true // as on a default server
 	s.step("zk2 {role: leader}")
 	for _, line := range steps {
 		s.step(line)

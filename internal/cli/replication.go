@@ -101,7 +101,7 @@ func scope(peer *hbasemodel.Peer) string {
 
 func queuesSection(p *page, heading string, queues []*hbasemodel.Queue, k hbasemodel.Keeping) section {
 	t := newTable("QUEUE", "PEER", "OWNER", "STATUS", "WALS", "OLDEST WAL", "SHIPPED", "CLAIMED BY", "PROBLEM").
-		withMinor("OLDEST WAL", "PEER")
+		withMinor("OLDEST WAL", "QUEUE")
 	for _, q := range queues {
 		up := cell{"up", green}
 		if !q.OwnerLives {

@@ -101,6 +101,7 @@ HBase and its clients run on it unchanged.`,
 	cmd.AddCommand(serverTopics(serve)...)
 	cmd.Version = describeBuild(commit).String()
 	cmd.SetVersionTemplate("{{.Version}}\n")
+	compareChecks(cmd)
 	cmd.SetFlagErrorFunc(hintFlag)
 	addUsageToErrors(cmd)
 	refuseUnknownSubcommands(cmd)

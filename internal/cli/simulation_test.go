@@ -49,7 +49,7 @@ type simulation struct {
 	servers       map[string]*process
 	answers       string // how HBase's answers differ from healthy ones
 	started       int    // processes
-	omitted       string // what the checks leave out
+	uncounted     bool   // --hbase-counters is off
 }
 
 // process is the latest master or region server on a host.
@@ -199,7 +199,7 @@ func (s *simulation) updateProbes() {
 			Readiness:  hbasemodel.Readiness{State: hbasemodel.MasterReady},
 		}
 	}
-	p.FaultsOmitted, p.Answered = s.omitted, s.now()
+	p.Uncounted, p.Answered = s.uncounted, s.now()
 	s.fill(&p, s.answers)
 	if p != nil && p.Census != nil {
 		for _, g := range p.Census.Unavailable {

@@ -86,7 +86,10 @@ func (s *source) report() *pb.ClusterWork_Load {
 	if s.version >= "2.3" {
 		r.QueueId, r.Running = new("dr"), new(!s.stopped)
 	}
-	return &pb.ClusterWork_Load{ReportEndTime: millis(time.Now()), ReplLoadSource: []*pb.ReplicationLoadSource{r}}
+	return &pb.ClusterWork_Load{
+		ReportEndTime: millis(time.Now()), ReplLoadSource: []*pb.ReplicationLoadSource{r},
+		Tasks: []*pb.ServerTask{{Description: new("handler"), Status: new("Waiting"), State: new(int32(1))}},
+	}
 }
 
 func (s *source) status() hbasemodel.PeerStatus { return s.snapshot(0).PeerStatuses(time.Now())[0] }
