@@ -35,7 +35,7 @@ var (
 	servedClusterPaths = []string{
 		"", "/master", "/backup-masters", "/regionservers", "/dead", "/meta", "/tables", "/namespaces", "/replication",
 		"/replication/orphans", "/procedures", "/switches", "/splitwal", "/recovering", "/draining", "/maintenance",
-		"/security",
+		"/security", "/regionservers/{server}/regions",
 		"/groups", "/incident", "/transitions", "/table-locks", "/sizes", "/locate", "/tables/{table}/regions",
 		"/schema", "/schema/{table}", "/anomalies", "/events", "/zkdump",
 	}
@@ -99,7 +99,7 @@ func TestAnswersFitTheirSchemas(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			placeholders := strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a")
+			placeholders := strings.NewReplacer("{cluster}", c.cluster, "{table}", "ns:a", "{server}", "a,1,2")
 			q := c.quorum()
 			l := apitest.Monitor(t, q, "/hbase", "/a/b")
 			h := api.Handler((*front.Lookout)(l), api.Options{})

@@ -46,6 +46,9 @@ public final class Traffic {
           });
           return null;
         case "hammer": // TABLE ROW
+          try (Table table = c.getTable(TableName.valueOf(a[1]))) { // HBase 2.2 counts only gets that find a row
+            table.put(new Put(Bytes.toBytes(a[2])).addColumn(F, F, F));
+          }
           start(c, a[1], table -> {
             table.get(new Get(Bytes.toBytes(a[2])));
             Thread.sleep(2);
