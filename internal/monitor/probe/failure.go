@@ -36,6 +36,18 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
+// callWithRetry makes the first call of a visit, and repeats it once if it times out. A silent server pages somebody at
+// once, so a short pause must not count. The times are as long as they can be for a page within a minute of a hang.
+func (p *Prober) callWithRetry(ctx context.Context, wasSilent bool, call func(context.Context) error) error {
+	err := call(ctx)
+	if !timedOut(err) || wasSilent || p.retryTimeout == 0 {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.retryTimeout)
+	defer cancel()
+	return call(ctx)
+}
+
 // resolveAndConnect does what a new client does first: it resolves the server's name and connects to its port. The RPC
 // connection stays open, so it would not show that either step has stopped working.
 func (p *Prober) resolveAndConnect(

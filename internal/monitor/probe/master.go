@@ -72,12 +72,15 @@ func (p *Prober) masterVisit(c *cluster, t *target) visit {
 	if inventory != nil {
 		i.lastQueues = inventory.Queues
 	}
+	silent := t.isSilent()
 	return func(ctx context.Context) (func(), error) {
 		m := &hbasemodel.MasterProbe{Server: i.name, Epoch: epoch, At: time.Now()}
 		// Most calls succeed even while the master initializes, or block while the region of a system table moves.
 		// getProcedureResult does neither, so it shows whether the master is ready. The procedure cannot exist.
 		none := &hbaserpc.Procedure{ID: math.MaxInt64}
-		err := i.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
+		err := p.callWithRetry(ctx, silent, func(ctx context.Context) error {
+			return i.callMaster(ctx, i.name, "getProcedureResult", none, &hbaserpc.Empty{})
+		})
 		if m.Readiness.State = i.stateOf(err); m.Readiness.State == "" {
 			return nil, err
 		}

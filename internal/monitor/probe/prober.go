@@ -51,6 +51,8 @@ type timing struct {
 	// settleDelay is the time from the start of a visit before which its failure is not reported. A server that is
 	// stopping or has crashed loses its znode in that time, and is then not reported at all.
 	settleDelay time.Duration
+	// retryTimeout bounds the second try of a visit's first call. If it is 0, there is none. See callWithRetry.
+	retryTimeout time.Duration
 }
 
 // Options of a Prober. Model is required.
@@ -140,7 +142,9 @@ func (p *Prober) begin(ctx context.Context, at timing) (context.Context, func())
 // Run visits all servers periodically, until ctx ends.
 func (p *Prober) Run(ctx context.Context, q Quorum) {
 	p.quorum = &q
-	ctx, end := p.begin(ctx, timing{deadline: 10 * time.Second, settleDelay: 6 * time.Second})
+	ctx, end := p.begin(ctx, timing{
+		deadline: 10 * time.Second, settleDelay: 6 * time.Second, retryTimeout: 5 * time.Second,
+	})
 	defer end()
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()

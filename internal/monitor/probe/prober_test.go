@@ -262,7 +262,7 @@ func TestVisitsAreBounded(t *testing.T) {
 				t.Errorf("got %d calls at once, want %d", w.hanging, maxServerVisits)
 			}
 		})
-		time.Sleep(30 * time.Second)
+		time.Sleep(3 * 15 * time.Second) // three rounds of a call and its retry
 		w.expect(0, "C1", "this affects 300 servers.")
 	})
 }

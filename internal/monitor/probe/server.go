@@ -34,17 +34,16 @@ func (c *cluster) isBriefVisit(t *target) bool {
 // serverVisit returns the next visit to a region server or a backup master.
 func (p *Prober) serverVisit(c *cluster, t *target) visit {
 	if t.backup {
-		return func(ctx context.Context) (func(), error) {
-			_, err := c.ping(ctx, t.name, true)
-			return nil, err
-		}
+		return func(ctx context.Context) (func(), error) { return nil, c.ping(ctx, t.name, true) }
 	}
-	brief, writes := c.isBriefVisit(t), c.writes.servers[t.name].backlog
+	brief, silent, writes := c.isBriefVisit(t), t.isSilent(), c.writes.servers[t.name].backlog
 	return func(ctx context.Context) (func(), error) {
 		call := func(method string, in hbaserpc.Message) error {
 			return c.callServer(ctx, t.name, method, in, &hbaserpc.Empty{})
 		}
-		took, err := c.ping(ctx, t.name, false)
+		began := time.Now()
+		err := p.callWithRetry(ctx, silent, func(ctx context.Context) error { return c.ping(ctx, t.name, false) })
+		took := time.Since(began)
 		if err != nil || brief {
 			return func() { t.noteLatency(took) }, err
 		}
@@ -75,15 +74,12 @@ func (p *Prober) serverVisit(c *cluster, t *target) visit {
 // slowCall is the duration above which a ping counts as slow.
 const slowCall = time.Second
 
-// ping makes a call that waits for a handler, does nothing, and causes no exception. It returns how long that took.
-func (c *caller) ping(ctx context.Context, server payload.ServerName, master bool) (took time.Duration, err error) {
-	began := time.Now()
+// ping makes a call that waits for a handler, does nothing, and causes no exception.
+func (c *caller) ping(ctx context.Context, server payload.ServerName, master bool) error {
 	if master {
-		err = c.callMaster(ctx, server, "IsMasterRunning", &hbaserpc.Empty{}, &hbaserpc.Empty{})
-	} else {
-		err = c.callServer(ctx, server, "Multi", &hbaserpc.MultiRequest{}, &hbaserpc.Empty{})
+		return c.callMaster(ctx, server, "IsMasterRunning", &hbaserpc.Empty{}, &hbaserpc.Empty{})
 	}
-	return time.Since(began), err
+	return c.callServer(ctx, server, "Multi", &hbaserpc.MultiRequest{}, &hbaserpc.Empty{})
 }
 
 // noteLatency starts the extra pings of a server if a cheap call was slow. Only the first slow call counts, because one
@@ -108,7 +104,9 @@ func (p *Prober) pingSlowServers(ctx context.Context, c *cluster) {
 func (c *cluster) delayReading(t *target) reading {
 	master := t.web == nil
 	return func(ctx context.Context) func() {
-		took, _ := c.ping(ctx, t.name, master) // errors are left to the next visit
+		began := time.Now()
+		_ = c.ping(ctx, t.name, master) // errors are left to the next visit
+		took := time.Since(began)
 		return func() {
 			var found []hbasemodel.ServerFault
 			t.delays.record(took > slowCall)

@@ -26,3 +26,22 @@ func TestSlowServer(t *testing.T) {
 		})
 	}
 }
+
+// The alerts page for a silent server without delay, and need 13 s of the minute for themselves.
+func TestAHangIsFoundWithin47sAndAShortPauseNever(t *testing.T) {
+	for _, host := range []string{"rs1", "m"} {
+		for phase := time.Duration(0); phase <= visitInterval; phase += time.Second {
+			inWorld(t, "2.4.18", 2, func(w *world) {
+				w.maySkip = "C5" // while the master pauses
+				time.Sleep(visitInterval + phase)
+				w.set(func() { w.answers[host] = errHang })
+				w.staysQuiet(0, 13*time.Second) // the fake takes up to a second more to resume
+				w.set(func() { clear(w.answers) })
+				w.staysQuiet(0, visitInterval)
+				w.set(func() { w.answers[host] = errHang })
+				time.Sleep(47 * time.Second)
+				w.expect(0, "C1", host+":1 holds its session")
+			})
+		}
+	}
+}
