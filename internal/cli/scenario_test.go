@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/internal/monitor"
@@ -83,7 +81,7 @@ func (s *simulation) command(format Format, run func(*job) error) (out string, c
 	return text.String(), 1
 }
 
-// screens returns the output of status, doctor, the metrics and the alerts; the command that full names is shown in
+// screens returns the output of status, doctor and the metrics; the command that full names is shown in
 // full. It fails the test if they disagree, so that -rewrite cannot approve that.
 func (s *simulation) screens(full string, all bool) (string, []doctor.Anomaly) {
 	ctx := s.t.Context()
@@ -106,6 +104,11 @@ func (s *simulation) screens(full string, all bool) (string, []doctor.Anomaly) {
 		if code != want || !slices.Contains(series, metric) || !word {
 			s.t.Errorf("got exit code %d, %q and %q; want all to say %s", code, series, status, v.State)
 		}
+	}
+	// The alerts see only causes, so a bad verdict needs one of its severity.
+	cause := regexp.MustCompile(`^hquorum_doctor_causes\{.*severity="` + string(v.State))
+	if want != 0 && !slices.ContainsFunc(series, cause.MatchString) {
+		s.t.Errorf("got %q; want a cause for the verdict %s", series, v.State)
 	}
 	text, _, _ := strings.Cut(status, "\n\n")
 	switch full {
@@ -138,15 +141,10 @@ func (s *simulation) screens(full string, all bool) (string, []doctor.Anomaly) {
 			text += "> " + line + "\n"
 		}
 	}
-	for _, a := range s.alerts {
-		if !a.since.IsZero() && s.now().Sub(a.since) >= a.For {
-			text += "> alert " + a.Alert + "\n"
-		}
-	}
 	return text, found.Rows
 }
 
-// scrape returns the series that are not 0, without the label cluster, and evaluates the alerts on them.
+// scrape returns the series that are not 0, without the label cluster.
 func (s *simulation) scrape() (series []string) {
 	families, err := s.metrics.Gather()
 	s.must(err)
@@ -161,39 +159,5 @@ func (s *simulation) scrape() (series []string) {
 			}
 		}
 	}
-	for _, a := range s.alerts {
-		a.since = cmp.Or(a.since, s.now())
-		if !slices.ContainsFunc(series, a.selects.MatchString) {
-			a.since = time.Time{}
-		}
-	}
 	return series
-}
-
-// alert is a shipped alert about HBase.
-type alert struct {
-	Alert, Expr string
-	For         time.Duration
-	selects     *regexp.Regexp
-	since       time.Time // when its expression began to hold
-}
-
-// loadAlerts reads the alerts about HBase. They all have one simple form, which saves a dependency on Prometheus.
-func (s *simulation) loadAlerts() {
-	text, err := os.ReadFile("../../deploy/prometheus/alerts.yaml")
-	s.must(err)
-	var file struct{ Groups []struct{ Rules []*alert } }
-	s.must(yaml.Unmarshal(text, &file))
-	form := regexp.MustCompile(`^max by \(job, namespace, cluster\) \((\w+)\{(\w+)(?:="(\w+)"|=~"([\w|]+)")\}\) > 0$`)
-	for _, a := range file.Groups[0].Rules {
-		if !strings.Contains(a.Expr, "hquorum_hbase_") && !strings.Contains(a.Expr, "hquorum_doctor_") {
-			continue
-		}
-		m := form.FindStringSubmatch(a.Expr)
-		if m == nil {
-			s.t.Fatalf("%s: got %s; want the form %s", a.Alert, a.Expr, form)
-		}
-		a.selects = regexp.MustCompile(fmt.Sprintf(`^%s\{.*\b%s="(%s)"`, m[1], m[2], m[3]+m[4]))
-		s.alerts = append(s.alerts, a)
-	}
 }

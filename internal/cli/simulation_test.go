@@ -42,7 +42,6 @@ type simulation struct {
 	l             *monitor.Monitor
 	client        *apiClient
 	metrics       *prometheus.Registry
-	alerts        []*alert
 	peerStatus    fakePeerStatus
 	skipped       atomic.Int64 // how far the clock is ahead of synctest's
 	byOtherClient atomic.Bool  // the current change is not made by one of HBase's servers
@@ -132,7 +131,6 @@ func simulationAfter(t *testing.T, steps, silence []string) *simulation {
 	s.skipped.Store(int64(time.Until(noon.Add(-2 * time.Hour))))
 	s.Quorum = sourcetest.NewQuorum(s.now)
 	s.must(doctor.CheckSilence(silence))
-	s.loadAlerts()
 	for _, line := range append([]string{"members"}, steps...) {
 		s.step(line)
 	}
@@ -161,8 +159,7 @@ func (s *simulation) Author(int64) (hbasemodel.Author, bool) {
 	return hbasemodel.Author{Session: 0x77, Address: "10.0.0.77:4000"}, s.byOtherClient.Load()
 }
 
-// wait lets a second pass, and then the rest of d in a few jumps. At each one, HBase's servers are probed and the
-// metrics are scraped.
+// wait lets a second pass, and then the rest of d in a few jumps. At each one, HBase's servers are probed.
 func (s *simulation) wait(d time.Duration) {
 	end := s.now().Add(d)
 	for {
@@ -170,7 +167,6 @@ func (s *simulation) wait(d time.Duration) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		s.l.Reevaluate()
-		s.scrape()
 		if !s.now().Before(end) {
 			return
 		}

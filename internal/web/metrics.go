@@ -6,6 +6,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // This file exports the doctor's verdicts and findings as Prometheus metrics.
@@ -15,6 +16,13 @@ var (
 		"Problems that the doctor finds in this HBase cluster.", []string{"cluster", "severity"}, nil)
 	doctorSubjects = prometheus.NewDesc("hquorum_doctor_problem_subjects",
 		"Servers, tables or znodes that have this problem.", []string{"cluster", "rule", "name", "severity"}, nil)
+	doctorCauses = prometheus.NewDesc("hquorum_doctor_causes",
+		"Servers, tables or znodes that have this problem, unless another problem explains it. Early ones count.",
+		[]string{"cluster", "rule", "name", "severity"}, nil)
+	mastersByState = prometheus.NewDesc("hquorum_hbase_masters",
+		"Masters in this state: active, backup or not_answering.", []string{"cluster", "state"}, nil)
+	serversByState = prometheus.NewDesc("hquorum_hbase_region_servers",
+		"Region servers in this state: up, not_answering, failed or stopped.", []string{"cluster", "state"}, nil)
 	masterReady = prometheus.NewDesc("hquorum_hbase_master_ready",
 		"1 if the active master has finished its initialization. Missing until it has answered.",
 		[]string{"cluster"}, nil)
@@ -35,6 +43,9 @@ func Metrics(l *monitor.Monitor) prometheus.Collector { return clusterCollector{
 func (clusterCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- doctorProblems
 	out <- doctorSubjects
+	out <- doctorCauses
+	out <- mastersByState
+	out <- serversByState
 	out <- masterReady
 	out <- regionsByState
 	out <- verdictState
@@ -65,11 +76,21 @@ func (p clusterCollector) Collect(out chan<- prometheus.Metric) {
 		for labels, n := range subjects {
 			gauge(doctorSubjects, n, c.Parent, labels[0], labels[1], labels[2])
 		}
-		masters, err := p.monitor.Model().Masters(c.Parent)
+		snapshot, err := p.monitor.Model().Snapshot(c.Parent)
 		if err != nil {
 			continue
 		}
-		if m := masters.Active; m != nil && m.Readiness != nil {
+		servers := countRegionServers(snapshot, found.Verdict)
+		for labels, n := range countCauses(found.Rows, servers["failed"]) {
+			gauge(doctorCauses, n, c.Parent, labels[0], labels[1], labels[2])
+		}
+		for state, n := range servers {
+			gauge(serversByState, n, c.Parent, state)
+		}
+		for state, n := range countMasters(snapshot) {
+			gauge(mastersByState, n, c.Parent, state)
+		}
+		if m := snapshot.Masters.Active; m != nil && m.Readiness != nil {
 			gauge(masterReady, oneIf(m.Readiness.State == hbasemodel.MasterReady), c.Parent)
 		}
 		v := found.Verdict
@@ -84,6 +105,70 @@ func (p clusterCollector) Collect(out chan<- prometheus.Metric) {
 			gauge(regionsByState, r.Overlapping, c.Parent, "overlapping")
 		}
 	}
+}
+
+// countCauses counts the subjects of the findings that are no consequences, by rule, name and severity. The alerts take
+// a higher count for a new problem. failed is the number of region servers that have failed.
+func countCauses(findings []doctor.Anomaly, failed int) map[[3]string]int {
+	counts := map[[3]string]int{}
+	for _, a := range findings {
+		n := len(a.Instances)
+		if a.Rule == "R13" { // it has one finding for all of these servers
+			n = failed
+		}
+		if a.Cause == "" {
+			counts[[3]string{a.Rule, a.Name, string(a.Severity)}] += max(n, 1)
+		}
+	}
+	return counts
+}
+
+// countMasters counts the masters by state. It omits the backups if ACLs hide them.
+func countMasters(s *hbasemodel.Snapshot) map[string]int {
+	troubles := serverstate.MasterTroubles(s, nil)
+	counts := map[string]int{"active": 0, "backup": 0, "not_answering": 0}
+	add := func(m *hbasemodel.Master, state string) {
+		if !troubles[m.Server.String()].Answers() {
+			state = "not_answering"
+		}
+		counts[state]++
+	}
+	if s.Masters.Active != nil {
+		add(s.Masters.Active, "active")
+	}
+	for _, m := range s.Masters.Backups {
+		add(m, "backup")
+	}
+	if s.Masters.BackupsHidden {
+		delete(counts, "backup")
+	}
+	return counts
+}
+
+// countRegionServers counts the region servers by state. It returns nil if ACLs hide them.
+func countRegionServers(s *hbasemodel.Snapshot, v doctor.Verdict) map[string]int {
+	if s.RegionServers.Keeping.Hidden {
+		return nil
+	}
+	troubles, superseded := serverstate.Troubles(s, nil), serverstate.Superseded(s)
+	counts := map[string]int{"up": 0, "not_answering": 0, "failed": 0, "stopped": 0}
+	for _, r := range s.RegionServers.Rows {
+		switch {
+		case superseded[r.Server]: // its successor counts in its place
+		case troubles[r.Name].Answers():
+			counts["up"]++
+		default:
+			counts["not_answering"]++
+		}
+	}
+	for _, l := range v.Missing {
+		if l.Failed() {
+			counts["failed"]++
+		} else {
+			counts["stopped"]++
+		}
+	}
+	return counts
 }
 
 func oneIf(b bool) int {

@@ -21,7 +21,8 @@ func reachability(Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "C1", Name: "server-not-answering", Severity: Critical, outage: canCause,
-			When: "A server holds its session, but has not answered a call. For a backup master, this is a warning.",
+			When: "A server holds its session, but has not answered a call. For a backup master, and for a region " +
+				"server without regions, this is a warning.",
 			Explanation: "The server keeps its session, so HBase counts it as live and does not move its regions. " +
 				"But requests to it time out or are rejected.",
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +
@@ -134,10 +135,19 @@ func silentServers(x *evaluation) {
 			found.detail += " It carries hbase:meta."
 		case r == nil && (active == nil || active.Server != f.Server):
 			found.severity = Warning // no client needs a backup master
+		case r != nil && x.hasNoRegions(f.Server):
+			found.severity = Warning
+			found.detail += " It has no regions."
 		}
 		x.add(found)
 	}
 	x.skip("some servers", x.whyNotCalled())
+}
+
+// hasNoRegions reports whether a current count has found regions, but none on this server.
+func (x *evaluation) hasNoRegions(s payload.ServerName) bool {
+	census := x.probes.CurrentCensus(x.Now)
+	return census != nil && len(census.Servers) > 0 && census.Servers[s.String()] == 0
 }
 
 // whyNotCalled explains why some servers are not probed. It returns "" if all are.
