@@ -1,9 +1,13 @@
-# Alerts for hquorum; recording.yaml has the rules that they lean on. Thresholds are for an HBase whose sessions last 90 s.
+# Alerts for hquorum, which need recording.yaml. Thresholds are for an HBase whose sessions last 90 s.
+#
+# One trouble raises one alert. So an alert for something that all members see is grouped by quorum, and one about a
+# member is silent while nobody serves.
 groups:
   - name: hquorum
     rules:
       - alert: HquorumDown
-        expr: up{job=~".*hquorum.*"} == 0
+        expr: |
+          up{job=~".*hquorum.*"} == 0 unless on (job, namespace, instance) instance:hquorum_outage:info
         for: 1m
         labels:
           severity: critical
@@ -16,6 +20,7 @@ groups:
         expr: |
           max_over_time(namespace:hquorum_targets:count[1d]) - namespace:hquorum_targets:count > 0
           unless min by (job, namespace) (hquorum_quorum_members_present - hquorum_quorum_members_expected) >= 0
+          unless on (job, namespace) ALERTS{alertname="HquorumNobodyServes"}
         for: 5m
         labels:
           severity: warning
@@ -30,6 +35,7 @@ groups:
             (hquorum_quorum_failures_survived and hquorum_quorum_members_expected > 1)
             * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
           ) <= 0
+          unless quorum:hquorum_member_alerts:count
         for: 5m
         labels:
           severity: warning
@@ -39,7 +45,9 @@ groups:
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumsurvivesnofailure
       - alert: HquorumNotServing
         # This alert and the next are about one server. HquorumNobodyServes pages for an outage.
-        expr: hquorum_serving == 0 and hquorum_read_only == 0
+        expr: |
+          hquorum_serving == 0 and hquorum_read_only == 0
+          unless on (job, namespace, instance) instance:hquorum_outage:info
         for: 30s
         labels:
           severity: warning
@@ -48,7 +56,8 @@ groups:
           description: "It sends its clients to other servers. /readyz says why."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumnotserving
       - alert: HquorumReadOnly
-        expr: hquorum_read_only == 1
+        expr: |
+          hquorum_read_only == 1 unless on (job, namespace, instance) instance:hquorum_outage:info
         for: 30s
         labels:
           severity: warning
@@ -75,22 +84,31 @@ groups:
           description: "Bring back a majority of etcd's members. HBase's sessions do not expire meanwhile, but region servers with replication peers abort after about 20 s."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumnobodyserves
       - alert: HquorumStorageTrouble
-        expr: hquorum_storage_trouble == 1
+        expr: |
+          max by (job, namespace, quorum) (
+            (hquorum_storage_trouble == 1 or hquorum_backend_alarms > 0)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
+          unless on (job, namespace, quorum) ALERTS{alertname="HquorumDataDamaged"}
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "the database of hquorum on {{ $labels.instance }} accepts no writes"
-          description: "/readyz says why. Usually it has reached its quota."
+          summary: "the database of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} accepts no writes"
+          description: "`hquorum doctor` says why. Usually it has reached its quota."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstoragetrouble
       - alert: HquorumDataDamaged
-        expr: hquorum_storage_damaged == 1 or hquorum_backend_damaged_members > 0
+        expr: |
+          max by (job, namespace, quorum) (
+            (hquorum_storage_damaged == 1 or hquorum_backend_damaged_members > 0)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 15s
         labels:
           severity: critical
         annotations:
-          summary: "hquorum on {{ $labels.instance }} has found damaged data"
-          description: "/readyz says where. Save a snapshot before you restart the server."
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} has found damaged data"
+          description: "`hquorum doctor` says where. Save a snapshot before you restart a server."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdatadamaged
       - alert: HquorumDiskTrouble
         expr: hquorum_disk_trouble == 1
@@ -101,72 +119,80 @@ groups:
           summary: "the disk of {{ $labels.dir }} on {{ $labels.instance }} is slow or fails"
           description: "Writes at this server wait for it. /readyz says how long a flush takes."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdisktrouble
-      - alert: HquorumBackendAlarm
-        expr: hquorum_backend_alarms > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "etcd member {{ $labels.endpoint }} has raised an alarm"
-          description: "etcd refuses writes as long as there is an alarm."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumbackendalarm
       - alert: HquorumBackendMemberDown
-        expr: hquorum_backend_up == 0
+        # A server whose embedded etcd fails does not serve.
+        expr: |
+          max by (job, namespace, quorum, endpoint) (
+            (hquorum_backend_up{endpoint!="embedded"} == 0 or hquorum_backend_has_leader{endpoint!="embedded"} == 0)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+            and on (job, namespace, instance) hquorum_serving == 1
+          )
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "etcd member {{ $labels.endpoint }} does not report its status"
+          summary: "etcd member {{ $labels.endpoint }} of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} does not answer, or has no leader"
           description: "If another member fails, etcd may lose its majority."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumbackendmemberdown
       - alert: HquorumDatabaseNearlyFull
-        expr: instance:hquorum_database:fullness > 0.8
+        expr: |
+          max by (job, namespace, quorum) (
+            (instance:hquorum_database:fullness > 0.8)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "the database of hquorum on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota"
+          summary: "the database of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} is at {{ $value | humanizePercentage }} of its quota"
           description: "When it reaches the quota, etcd refuses all writes."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumdatabasenearlyfull
       - alert: HquorumQuorumNeedsCare
         # The findings that no other alert covers: a slow member, certificates, lost writes, compaction and endpoints.
-        expr: max by (job, namespace, rule, name) (hquorum_quorum_problems{rule=~"Q2|Q6|Q10|Q18|Q19"}) > 0
+        expr: |
+          max by (job, namespace, quorum, rule, name) (
+            (hquorum_quorum_problems{rule=~"Q2|Q6|Q10|Q18|Q19"} > 0)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
+          unless on (job, namespace, quorum, rule) label_replace(quorum:hquorum_member_alerts:count, "rule", "Q2", "", "")
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "the doctor reports {{ $labels.rule }} {{ $labels.name }} for {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}"
+          summary: "the doctor reports {{ $labels.rule }} {{ $labels.name }} for {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }}"
           description: "`hquorum doctor` says what to do."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumquorumneedscare
-      - alert: HquorumStoreSilent
-        expr: hquorum_store_silence_seconds > 3
-        for: 10s
-        labels:
-          severity: warning
-        annotations:
-          summary: "etcd has not answered hquorum on {{ $labels.instance }} for {{ $value | humanizeDuration }}"
-          description: "After five ticks (10 s), hquorum disconnects its clients."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstoresilent
       - alert: HquorumStoreSlow
-        expr: instance_call:hquorum_store_call_seconds:p99_5m{call="commit"} > 0.25
+        expr: |
+          max by (job, namespace, quorum) (
+            (instance_call:hquorum_store_call_seconds:p99_5m{call="commit"} > 0.25)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "a commit takes {{ $value | humanizeDuration }} on {{ $labels.instance }} (p99)"
+          summary: "a commit takes {{ $value | humanizeDuration }} on {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} (p99)"
           description: "Usually etcd's disk or the network between its members is slow."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstoreslow
       - alert: HquorumStoreFailures
-        expr: sum by (job, namespace, instance) (instance_call:hquorum_store_failures:rate5m) > 0.1
+        # The rate remembers an outage for five minutes.
+        expr: |
+          max by (job, namespace, quorum) (
+            (sum by (job, namespace, instance) (instance_call:hquorum_store_failures:rate5m) > 0.1
+              and on (job, namespace, instance) min_over_time(hquorum_serving[5m]) == 1)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value | humanize }} calls a second to etcd fail for hquorum on {{ $labels.instance }}"
+          summary: "{{ $value | humanize }} calls a second to etcd fail for a server of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }}"
           description: "hquorum_store_failures_total shows which calls fail, and why."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumstorefailures
       - alert: HquorumReplicaLags
-        expr: hquorum_replica_lag_seconds > 1
+        expr: |
+          hquorum_replica_lag_seconds > 1 and hquorum_serving == 1
         for: 1m
         labels:
           severity: warning
@@ -175,38 +201,56 @@ groups:
           description: "Clients that read from it see data of that age."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumreplicalags
       - alert: HquorumSlowRequests
-        expr: rate(hquorum_slow_requests_total[5m]) > 0.2
+        expr: |
+          max by (job, namespace, quorum) (
+            (rate(hquorum_slow_requests_total[5m]) > 0.2 and min_over_time(hquorum_serving[5m]) == 1)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "some requests to hquorum on {{ $labels.instance }} take longer than a second"
+          summary: "some requests to {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} take longer than a second"
           description: "Traces show which ones (--trace-endpoint)."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumslowrequests
       - alert: HquorumCommitConflicts
-        expr: rate(hquorum_commit_conflicts_total[5m]) > 0.5 * rate(hquorum_commit_batches_total[5m]) and rate(hquorum_commit_conflicts_total[5m]) > 5
+        expr: |
+          max by (job, namespace, quorum) (
+            (rate(hquorum_commit_conflicts_total[5m]) > 5
+              and rate(hquorum_commit_conflicts_total[5m]) > 0.5 * rate(hquorum_commit_batches_total[5m]))
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "half of the write batches of hquorum on {{ $labels.instance }} have conflicts"
+          summary: "half of the write batches of a server of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} have conflicts"
           description: "Several servers write the same znodes at the same time."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumcommitconflicts
       - alert: HquorumSessionsExpire
-        expr: increase(hquorum_sessions_expired_total[5m]) > 10 and increase(hquorum_sessions_expired_total[5m]) > 0.1 * hquorum_sessions
+        expr: |
+          max by (job, namespace, quorum) (
+            (increase(hquorum_sessions_expired_total[5m]) > 10
+              and increase(hquorum_sessions_expired_total[5m]) > 0.1 * hquorum_sessions)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value | humanize }} sessions expired on {{ $labels.instance }} within five minutes"
+          summary: "{{ $value | humanize }} sessions expired on one server of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} within five minutes"
           description: "Region servers abort when their sessions expire. `hquorum rs --dead` shows which ones left, and why."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumsessionsexpire
       - alert: HquorumSessionsNearExpiry
-        expr: hquorum_sessions_near_expiry > 3 and hquorum_sessions_near_expiry > 0.05 * hquorum_sessions
+        expr: |
+          max by (job, namespace, quorum) (
+            (hquorum_sessions_near_expiry > 3 and hquorum_sessions_near_expiry > 0.05 * hquorum_sessions)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         for: 10s
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} sessions on {{ $labels.instance }} are about to expire"
+          summary: "{{ $value }} sessions on one server of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} are about to expire"
           description: "Their clients are silent, because of long GC pauses or a network failure."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumsessionsnearexpiry
       - alert: HquorumWrongCrashVerdict
@@ -221,34 +265,6 @@ groups:
           summary: "hquorum took a living server for crashed, and has paused crash detection for its cluster"
           description: "`hquorum crash-detection status` shows the server."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumwrongcrashverdict
-      - alert: HquorumHBaseCritical
-        expr: max by (job, namespace, cluster) (hquorum_hbase_verdict{state="critical"}) > 0
-        for: 30s
-        labels:
-          severity: critical
-        annotations:
-          summary: "the HBase cluster {{ $labels.cluster }} has a critical problem"
-          description: "`hquorum status` names the cause, and says what to do."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasecritical
-      - alert: HquorumHBaseWarning
-        # It includes critical, so that it does not end when things get worse.
-        expr: max by (job, namespace, cluster) (hquorum_hbase_verdict{state=~"warning|critical"}) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "the HBase cluster {{ $labels.cluster }} has had a problem for five minutes"
-          description: "`hquorum status` names the cause, and says what to do."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasewarning
-      - alert: HquorumRegionsUnavailable
-        # HquorumHBaseCritical pages for this. It is for routes that go by its name.
-        expr: max by (job, namespace, cluster) (hquorum_doctor_problem_subjects{rule=~"A3|A5|A6"}) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "clients cannot use some regions of the HBase cluster {{ $labels.cluster }}"
-          description: "`hquorum doctor` names the regions, and says what to do."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumregionsunavailable
       - alert: HquorumConnectionsRejected
         expr: rate(connection_rejected[5m]) > 0
         for: 5m
@@ -267,23 +283,17 @@ groups:
           summary: "hquorum on {{ $labels.instance }} has nearly reached its limit of open files"
           description: "At the limit, it cannot accept connections."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumfiledescriptors
-      - alert: HquorumEtcdNoLeader
-        expr: etcd_server_has_leader == 0 or hquorum_backend_has_leader{endpoint!="embedded"} == 0
-        for: 30s
-        labels:
-          severity: critical
-        annotations:
-          summary: "the etcd{{ with $labels.endpoint }} at {{ . }}{{ end }} of hquorum on {{ $labels.instance }} has no leader"
-          description: "Most of its members are down or cut off."
-          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumetcdnoleader
       - alert: HquorumEtcdLeaderChanges
         expr: |
-          increase(etcd_server_leader_changes_seen_total[1h]) > 4
-          or max without (endpoint) (changes(hquorum_backend_raft_term{endpoint!="embedded"}[1h])) > 4
+          max by (job, namespace, quorum) (
+            (increase(etcd_server_leader_changes_seen_total[1h]) > 4
+              or changes(hquorum_backend_raft_term{endpoint!="embedded"}[1h]) > 4)
+            * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+          )
         labels:
           severity: warning
         annotations:
-          summary: "the etcd of hquorum on {{ $labels.instance }} changed its leader {{ $value | humanize }} times in an hour"
+          summary: "the etcd of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }}{{ with $labels.quorum }} (quorum {{ . }}){{ end }} changed its leader {{ $value | humanize }} times in an hour"
           description: "Members miss each other's heartbeats if a disk or the network is slow."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumetcdleaderchanges
       - alert: HquorumObserverFailed
@@ -295,3 +305,99 @@ groups:
           summary: "the part {{ $labels.part }} of hquorum on {{ $labels.instance }} has panicked or hangs"
           description: "Clients are not affected, but what hquorum says about HBase may be missing or old."
           runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumobserverfailed
+      # The alerts about HBase. With new="true", they report a problem that a standing alert would hide.
+      - alert: HquorumHBaseWarning
+        # While a critical alert lasts, a new warning about servers or regions is probably a part of that trouble. An
+        # alert that has fired does not end when its problem becomes critical, or the consequence of a worse one.
+        expr: |
+          max without (severity) (cluster_rule:hquorum_doctor_causes:max{severity="warning"})
+          unless (
+            max without (severity) (cluster_rule:hquorum_doctor_causes:max{rule=~"[MRACT].*"})
+            and on (job, namespace, quorum, cluster) ALERTS{alertname="HquorumHBaseCritical"}
+          )
+          or max by (job, namespace, quorum, cluster, rule, name) (
+            ALERTS{alertname="HquorumHBaseWarning", alertstate="firing", new=""}
+            and on (job, namespace, cluster, rule) max_over_time(hquorum_doctor_problem_subjects{severity!="info"}[2m])
+            and on (job, namespace, quorum, cluster) max_over_time(cluster_rule:hquorum_doctor_causes:max{severity!="info"}[2m])
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "HBase {{ $labels.cluster }}: {{ $labels.rule }} {{ $labels.name }}"
+          description: "`hquorum doctor` has the details, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasewarning
+      - alert: HquorumHBaseWarning
+        expr: |
+          cluster_rule:hquorum_doctor_causes:max{severity="warning"} > cluster_rule:hquorum_doctor_causes:max offset 10m
+          unless (
+            cluster_rule:hquorum_doctor_causes:max{rule=~"[MRACT].*"}
+            and on (job, namespace, quorum, cluster) ALERTS{alertname="HquorumHBaseCritical"}
+          )
+        for: 5m
+        labels:
+          severity: warning
+          new: "true"
+        annotations:
+          summary: "HBase {{ $labels.cluster }}: {{ $labels.rule }} {{ $labels.name }} now has {{ $value }} cases"
+          description: "`hquorum doctor` has the details, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasewarning
+  # A hung server must page within 60 s. The doctor needs up to 47 s, and a scrape 10 s. So these rules run often, and
+  # have their recording rules before them.
+  - name: hquorum-hbase
+    interval: 2s
+    rules:
+      # What any member finds. One that does not serve has an old view, and counts only if none serves. A dashboard
+      # that runs by itself names no quorum.
+      - record: cluster_rule:hquorum_doctor_causes:max
+        expr: |
+          max by (job, namespace, quorum, cluster, rule, name, severity) (
+            hquorum_doctor_causes * on (job, namespace, instance) group_left (quorum) hquorum_quorum_info
+            unless on (job, namespace, instance) (
+              hquorum_quorum_info and on (job, namespace, instance) hquorum_serving == 0
+              and on (job, namespace, quorum) (hquorum_quorum_info and on (job, namespace, instance) hquorum_serving == 1)
+            )
+            or (hquorum_doctor_causes unless on (job, namespace, instance) hquorum_quorum_info)
+          )
+      # The critical causes that have lasted for 30 s. A server that does not answer (C1) has had its time already.
+      - record: cluster_rule:hquorum_doctor_causes:critical
+        expr: |
+          cluster_rule:hquorum_doctor_causes:max{severity="critical"} and cluster_rule:hquorum_doctor_causes:max offset 30s
+          or
+          cluster_rule:hquorum_doctor_causes:max{severity="critical"}
+          and on (job, namespace, cluster) hquorum_doctor_problem_subjects{rule="C1", severity="critical"}
+      # The causes that have just appeared or grown. Within ten minutes of a page, they count as a part of its trouble.
+      - record: cluster_rule:hquorum_doctor_causes:new
+        expr: |
+          cluster_rule:hquorum_doctor_causes:critical
+          unless cluster_rule:hquorum_doctor_causes:critical <= max_over_time(cluster_rule:hquorum_doctor_causes:critical[10m] offset 10s)
+          and on (job, namespace, quorum, cluster) ALERTS_FOR_STATE{alertname="HquorumHBaseCritical", new=""} < time() - 600
+      - alert: HquorumHBaseCritical
+        # The rule is no label, because it changes as a trouble goes on, and each new label would page again. The two
+        # minutes bridge the gaps between those stages.
+        expr: count by (job, namespace, quorum, cluster) (max_over_time(cluster_rule:hquorum_doctor_causes:critical[2m]))
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            HBase {{ $labels.cluster }}:
+            {{ range $i, $cause := printf `max_over_time(cluster_rule:hquorum_doctor_causes:critical{job=%q, namespace=%q, quorum=%q, cluster=%q}[2m])`
+            $labels.job $labels.namespace $labels.quorum $labels.cluster | query | sortByLabel "rule" -}}
+            {{ if $i }}, {{ end }}{{ $cause.Labels.rule }} {{ $cause.Labels.name }}{{ end }}
+          description: "`hquorum doctor` has the details, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasecritical
+      - alert: HquorumHBaseCritical
+        expr: |
+          count by (job, namespace, quorum, cluster) (max_over_time(cluster_rule:hquorum_doctor_causes:new[10m]))
+          and on (job, namespace, quorum, cluster) ALERTS_FOR_STATE{alertname="HquorumHBaseCritical", new=""} < time() - 600
+        labels:
+          severity: critical
+          new: "true"
+        annotations:
+          summary: >-
+            HBase {{ $labels.cluster }} has a new problem:
+            {{ range $i, $cause := printf `max_over_time(cluster_rule:hquorum_doctor_causes:new{job=%q, namespace=%q, quorum=%q, cluster=%q}[10m])`
+            $labels.job $labels.namespace $labels.quorum $labels.cluster | query | sortByLabel "rule" -}}
+            {{ if $i }}, {{ end }}{{ $cause.Labels.rule }} {{ $cause.Labels.name }}{{ end }}
+          description: "`hquorum doctor` has the details, and says what to do."
+          runbook_url: https://github.com/hquorum/hquorum/blob/main/docs/observability.md#hquorumhbasecritical

@@ -34,3 +34,19 @@ groups:
         expr: |
           count by (job, namespace) (up{job=~".*hquorum.*"})
           or 0 * count by (job, namespace) (last_over_time(up{job=~".*hquorum.*"}[1d]))
+      # The targets for which HquorumNobodyServes is pending or fires.
+      - record: instance:hquorum_outage:info
+        expr: |
+          count by (job, namespace, instance) (
+            instance:hquorum_quorum:info and on (job, namespace, quorum) ALERTS{alertname="HquorumNobodyServes"}
+            or up and on (job, namespace) ALERTS{alertname="HquorumNobodyServes", quorum=""}
+          )
+      # The quorums for which an alert already names a missing member.
+      - record: quorum:hquorum_member_alerts:count
+        expr: |
+          count by (job, namespace, quorum) (
+            instance:hquorum_quorum:info and on (job, namespace, instance) ALERTS{alertname=~"Hquorum(Down|NotServing|ReadOnly)"}
+            or instance:hquorum_quorum:info and on (job, namespace, quorum) ALERTS{alertname="HquorumBackendMemberDown"}
+            or instance:hquorum_quorum:info and on (job, namespace) ALERTS{alertname="HquorumTargetsGone"}
+            or instance:hquorum_quorum:info and on (job, namespace, instance) instance:hquorum_outage:info
+          )

@@ -11,4 +11,4 @@ spec:
     matchExpressions:
       - {key: app.kubernetes.io/component, operator: DoesNotExist}
   endpoints:
-    - {port: admin, path: /metrics, interval: 30s}
+    - {port: admin, path: /metrics, interval: 10s}
