@@ -34,7 +34,7 @@ func expressions(t *testing.T, file string) map[string][]string {
 	if err := json.Unmarshal(text, &board); err != nil {
 		t.Fatal(err)
 	}
-	variables := strings.NewReplacer("$__rate_interval", "5m", "$job", ".*", "$instance", ".*")
+	variables := strings.NewReplacer("$__rate_interval", "5m", "$job", ".*", "$instance", ".*", "$cluster", ".*")
 	all := map[string][]string{}
 	for _, p := range board.Panels {
 		for _, target := range p.Targets {
@@ -90,6 +90,12 @@ var published = []string{
 	"dbinittime_sum", "process_cpu_seconds_total", "process_resident_memory_bytes", "process_open_fds", "process_max_fds", "process_start_time_seconds",
 }
 
+// needHBase are the metrics that only a running HBase with a replication peer gives.
+var needHBase = []string{
+	"hquorum_hbase_regions", "hquorum_hbase_replication_peer_enabled", "hquorum_hbase_replication_lag_seconds",
+	"hquorum_hbase_replication_wals",
+}
+
 // TestDashboardsNameWhatExists: Prometheus understands every expression of the dashboard and of the rules, and every
 // metric in them is shown by a server that has some traffic.
 func TestDashboardsNameWhatExists(t *testing.T) {
@@ -104,7 +110,7 @@ func TestDashboardsNameWhatExists(t *testing.T) {
 		}
 	}
 	where := map[string]string{}
-	recorded := map[string]bool{"up": true} // which Prometheus makes itself
+	recorded := map[string]bool{"up": true, "ALERTS": true, "ALERTS_FOR_STATE": true} // Prometheus makes these
 	for _, r := range rules(t, files...) {
 		recorded[r.Record] = true
 		where[strings.Join(strings.Fields(r.Expr), " ")] = "rule " + r.Record + r.Alert
@@ -139,7 +145,7 @@ func TestDashboardsNameWhatExists(t *testing.T) {
 			t.Errorf("%s %s: %s", where[e.Text], e.Text, e.Error)
 		}
 		for _, name := range e.Metrics {
-			if metrics++; !shown[name] && !recorded[name] {
+			if metrics++; !shown[name] && !recorded[name] && !slices.Contains(needHBase, name) {
 				t.Errorf("%s: there is no %s", where[e.Text], name)
 			}
 		}
@@ -163,6 +169,9 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	}
 	alerts := 0
 	for _, r := range rules(t, "../../../deploy/prometheus/alerts.yaml") {
+		if r.Record != "" {
+			continue
+		}
 		alerts++
 		if s := r.Labels["severity"]; s != "critical" && s != "warning" {
 			t.Errorf("%s is of severity %q", r.Alert, s)
