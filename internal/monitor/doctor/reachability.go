@@ -144,10 +144,12 @@ func silentServers(x *evaluation) {
 	x.skip("some servers", x.whyNotCalled())
 }
 
-// hasNoRegions reports whether a current count has found regions, but none on this server.
+// hasNoRegions reports whether a current count has found all regions open on other servers. One that opens or closes
+// may be on this server.
 func (x *evaluation) hasNoRegions(s payload.ServerName) bool {
 	census := x.probes.CurrentCensus(x.Now)
-	return census != nil && len(census.Servers) > 0 && census.Servers[s.String()] == 0
+	return census != nil && len(census.Servers) > 0 && census.Servers[s.String()] == 0 &&
+		census.Counts.InTransition+census.Counts.Offline == 0
 }
 
 // whyNotCalled explains why some servers are not probed. It returns "" if all are.

@@ -17,6 +17,7 @@
 //   - it runs no coprocessor but HBase's own, except in the master's hooks for the cluster's status;
 //   - its reads of users' tables put nothing into the block cache, and a denied one is not repeated for an hour;
 //   - a server is visited at most once in 30 s, by one member on behalf of the whole quorum;
+//   - a visit repeats its first call once if that times out, unless the server is known to be silent;
 //   - a server that has answered slowly also gets an empty call every 8 s;
 //   - a check is repeated at most once in 8 s, and covers at most 2,000 regions and 40 servers a second on average;
 //   - a server is inspected at most once in 10 s, and a cluster gets at most two inspections a second;

@@ -342,15 +342,12 @@ func (w *watchedCluster) hangRegionServer() {
 	w.must(server.Signal(syscall.SIGSTOP))
 	address := fmt.Sprint("localhost:", server.Port)
 	w.expectFinding(time.Now(), time.Minute, "C1", address+" holds its session")
-	w.expectPages(map[string]string{
-		"/metrics": `hquorum_doctor_causes{cluster="/hbase",` +
-			`name="server-not-answering",rule="C1",severity="critical"} 1`,
-	})
 	w.expectOutput([]string{"locate", table, "0"}, "not answering")
 	moving, cancel := context.WithTimeout(w.ctx, time.Second)
 	defer cancel()
 	_ = w.client.Move(moving, rows.Encoded, meta.Server) // it cannot finish
 	w.expectFinding(time.Now(), 100*time.Second, "A2", rows.Encoded+" of t (CLOSING)")
+	w.expectPages(map[string]string{"/metrics": `name="server-not-answering",rule="C1",severity="critical"} 1`})
 	w.log("%s", w.ask(w.views()[2], "masters"))
 	w.must(server.Signal(syscall.SIGCONT))
 	w.expectNoFindings()
