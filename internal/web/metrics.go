@@ -116,7 +116,7 @@ func countCauses(findings []doctor.Anomaly, failed int) map[[3]string]int {
 		if a.Rule == "R13" { // it has one finding for all of these servers
 			n = failed
 		}
-		if a.Cause == "" {
+		if a.Cause == "" && a.CauseCluster == "" {
 			counts[[3]string{a.Rule, a.Name, string(a.Severity)}] += max(n, 1)
 		}
 	}
