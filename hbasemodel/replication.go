@@ -210,20 +210,28 @@ func (c *cluster) queue(n *node) *Queue {
 	return q
 }
 
-// dateClaimedWAL gives the znode of a WAL that a claim has created the time of the original, which the claim is about
-// to delete. old is the znode that n replaces, or nil.
-func (c *cluster) dateClaimedWAL(n, old *node) {
-	if n.kind != znodes.KindQueueWAL || n.origin.Version > 0 || c.whole != nil {
+// trackShipment remembers when a WAL's position was reached, and gives that time to the znode that a claim creates for
+// it. The original may be deleted before or after that. n replaces old, and either may be nil.
+func (c *cluster) trackShipment(n, old *node) {
+	wal := cmp.Or(n, old)
+	if wal.kind != znodes.KindQueueWAL || wal.origin.Length == 0 || c.whole != nil {
 		return
 	}
-	queue := base(above(n.rel))
-	id, _ := znodes.ParseQueue(queue) // a name that does not parse has no dead servers
-	if len(id.Dead) == 0 {
-		return
+	queue := above(wal.rel)
+	id, _ := znodes.ParseQueue(base(queue)) // a name that does not parse has no dead servers
+	key := [2]string{id.Peer, wal.name}
+	switch {
+	case n == nil && c.nodes["rs/"+base(above(queue))] != nil: // its owner has shipped all of it
+		delete(c.shipments, key)
+	case n == nil:
+	case len(id.Dead) > 0 && n.origin.Version == 0:
+		n.since = c.shipments[key]
+	default:
+		if len(c.shipments) > maxFullZnodes { // the queues of dead servers were deleted, and not claimed
+			clear(c.shipments)
+		}
+		c.shipments[key] = n.since
 	}
-	from := id.Dead[len(id.Dead)-1].String()
-	original := c.nodes["replication/rs/"+from+"/"+strings.TrimSuffix(queue, "-"+from)+"/"+n.name]
-	n.since = cmp.Or(old, original, &node{}).since
 }
 
 func walOf(n *node) WAL {

@@ -33,6 +33,7 @@ func TestClaimedQueueKeepsTheTimeOfItsShipment(t *testing.T) {
 	put(watching, "a,1,1/dr", 0, 7)
 	put(watching, "b,1,1/dr-a,1,1", time.Hour, 0)
 	expect(watching, shipped)
+	watching.Delete("/hbase/replication/rs/b,1,1/dr-a,1,1/w.1", 2) // a source may report the deletion first
 	put(watching, "c,1,1/dr-a,1,1-b,1,1", 2*time.Hour, 0)
 	expect(watching, shipped)
 

@@ -133,7 +133,7 @@ func TestStalledReplicationIsAWarning(t *testing.T) {
 		c.awaitLag(spare, 0, 10*time.Second)
 		c.expectOutput([]string{"status"}, "dr: enabled")
 
-		c.must(c.sink.cluster.KillAll())
+		c.killSink()
 		killed := time.Now()
 		c.expectFinding(killed, stalledLag+spare, "P3 Peer dr is ", "behind, because its cluster /hbase-dr is down")
 		c.log("%s", c.ask(c.views()[0], "status"))
@@ -154,6 +154,12 @@ func TestStalledReplicationIsAWarning(t *testing.T) {
 		c.expectAllRows(c.atSource("stop"))
 		c.awaitLag(spare, 0, 10*time.Second)
 	})
+}
+
+func (c *twoClusters) killSink() {
+	for _, s := range c.sink.cluster.Servers {
+		c.must(s.Kill())
+	}
 }
 
 // killSourceWithBacklog checks that the lag and the warning last while another server claims the queue.
