@@ -69,9 +69,13 @@ func (l *Monitor) RegionLoads(
 	return v, nil
 }
 
-// downSinks returns, by peer, the clusters of this quorum that are down and that a peer's cluster key may name.
+// downSinks returns, by stalled peer, the clusters of this quorum that are down and that its cluster key may name.
 func (l *Monitor) downSinks(x *doctor.Input) (all map[string]doctor.Sink) {
+	reports := x.Snapshot.Probes.CurrentReports(x.Now)
 	for _, peer := range x.Snapshot.Replication.Peers.Rows {
+		if reports == nil || !reports.Peers[peer.ID].Stalled {
+			continue
+		}
 		hosts, parent := splitClusterKey(peer.ClusterKey)
 		sink, err := l.model.Cluster(parent)
 		if err != nil || parent == x.Snapshot.Cluster.Parent || sink.Counts.RegionServers > 0 || len(sink.Hidden) > 0 {

@@ -209,7 +209,7 @@ func TestHostOf(t *testing.T) {
 
 // The cost of a look at 2,000 region servers and 20,000 tables, each server with
 // two queues of three WALs and a session, and 5,000 clients.
-func BenchmarkExamine(b *testing.B) {
+func BenchmarkEvaluate(b *testing.B) {
 	p := healthy(b)
 	for i := range 2000 {
 		s := payload.ServerName{Host: fmt.Sprintf("10.1.%d.%d", i/250, i%250), Port: 16020, StartCode: 1000}
