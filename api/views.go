@@ -167,7 +167,7 @@ func (s *service) servers(api huma.API) {
 		func(ctx context.Context, in *serverRegions) (*List[hbasemodel.RegionLoad], error) {
 			server, err := payload.ParseServerName(in.Server)
 			if err != nil {
-				return nil, huma.Error400BadRequest("give the server's full name, as in …/regionservers: " + err.Error())
+				return nil, huma.Error400BadRequest("give the server's full name: " + err.Error())
 			}
 			v, err := s.l.RegionLoads(ctx, in.Parent(), server.String())
 			if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/api"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 )
 
@@ -134,9 +133,7 @@ the queues of the region servers.`,
 	cmd.Flags().BoolVar(&orphans, "orphans", false, "only queues of peers that do not exist")
 	return e.apiCommand(cmd, &options{}, func(ctx context.Context, j *job, _ []string) error {
 		if orphans {
-			return printList(ctx, j, "/replication/orphans", nil, func(p *page, l *api.List[hbasemodel.Queue]) []section {
-				return []section{queuesSection(p, "", l.Rows, l.Keeping)}
-			})
+			return printList(ctx, j, "/replication/orphans", nil, showOrphans)
 		}
 		return printList(ctx, j, "/replication", nil, showReplication)
 	})

@@ -316,7 +316,8 @@ func showResolved(p *page, all []doctor.Ended) {
 	p.heading("Resolved in the last 24 hours")
 	t := newTable("SEVERITY", "RULE", "CLUSTER", "BEGAN", "RESOLVED", "PROBLEM").withMinor("BEGAN", "SEVERITY")
 	for _, e := range all {
-		t.row(severity(e.Severity), e.Rule, cmp.Or(e.Cluster, "the quorum"), p.clock(e.Since), p.clock(e.Over), e.Message)
+		t.row(severity(e.Severity), e.Rule, cmp.Or(e.Cluster, "the quorum"), p.clock(e.Since), p.clock(e.Over),
+			e.Message)
 	}
 	p.print(t, "")
 }

@@ -79,8 +79,10 @@ func TestDoctorPrintsFindingsAndExitsBySeverity(t *testing.T) {
 	} {
 		url := cannedAPI(t, watching, doctor.Anomalies{
 			Cluster: "/hbase", Rows: c.found, Examined: noon,
-			Pending: []doctor.Anomaly{{Rule: "T4", Cluster: "/hbase", Message: "Table orders has been DISABLING for 48 s."}},
-			Ended:   []doctor.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
+			Pending: []doctor.Anomaly{
+				{Rule: "T4", Cluster: "/hbase", Message: "Table orders has been DISABLING for 48 s."},
+			},
+			Ended: []doctor.Ended{{Anomaly: critical, Over: noon.Add(-time.Minute)}},
 			NotExamined: []doctor.NotExamined{
 				{Rule: "M1", Name: "master-deleted", Reason: noDepartures},
 				{Rule: "M5", Name: "old-master", Part: "who came back", Reason: noTraffic},

@@ -19,7 +19,7 @@ var foreignCommands = map[string]string{
 	"stop":             "stop a server with Ctrl-C, SIGTERM or systemctl stop hquorum",
 	"restart":          "for the service, run systemctl restart hquorum",
 	"top":              "hquorum rs and hquorum tables show the load, and hquorum rs NAME the busiest regions",
-	"regions":          "hquorum rs NAME lists the regions of a server, and hquorum locate TABLE --all those of a table",
+	"regions":          "hquorum rs NAME lists a server's regions, and hquorum locate TABLE --all a table's",
 	"clusters":         "hquorum status shows all clusters",
 	"backup":           "did you mean hquorum snapshot save?",
 	"restore":          "did you mean hquorum snapshot restore?",

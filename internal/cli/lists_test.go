@@ -49,7 +49,8 @@ func TestListsCoverAllClusters(t *testing.T) {
 		}
 	}
 	golden(t, "two-clusters", outputOf(t, nil, url, "replication"))
-	if out := outputOf(t, nil, url, "incident"); !strings.Contains(out, "/hbase ") || !strings.Contains(out, "/hbase-dr") {
+	out := outputOf(t, nil, url, "incident")
+	if !strings.Contains(out, "/hbase ") || !strings.Contains(out, "/hbase-dr") {
 		t.Errorf("incident: got\n%s\nwant both clusters", out)
 	}
 }
@@ -128,7 +129,7 @@ func TestLoadLeadsToTheHotRegion(t *testing.T) {
 	url, l := serve(t, small())
 	withReports(l)
 	golden(t, "load", outputOf(t, nil, url, "rs")+outputOf(t, nil, url, "tables")+outputOf(t, nil, url, "rs rs1"))
-	for name, want := range map[string]string{"rs9": `no live region server is called "rs9"`, "rs2": "has not reported"} {
+	for name, want := range map[string]string{"rs9": "no live region server is called", "rs2": "has not reported"} {
 		if _, _, err := run(t, nil, "rs", name, "--admin", url); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("rs %s: got %v; want %q", name, err, want)
 		}
@@ -191,7 +192,8 @@ func TestSinkIsTheCauseOnlyOnThisQuorum(t *testing.T) {
 			}
 		}
 		if !strings.HasSuffix(got.Message, c.want) || got.CauseCluster != c.cause {
-			t.Errorf("%s: got %q with the cause %q; want %q and %q", c.key, got.Message, got.CauseCluster, c.want, c.cause)
+			t.Errorf("%s: got %q with the cause %q; want %q and %q",
+				c.key, got.Message, got.CauseCluster, c.want, c.cause)
 		}
 	}
 }

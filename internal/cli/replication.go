@@ -17,8 +17,8 @@ import (
 // This file prints the replication peers with their lag, and their queues.
 
 func showReplication(p *page, r *api.Replication) []section {
-	t := newTable("PEER", "STATE", "BEHIND", "WAITING WALS", "TO", "REPLICATES", "SERIAL", "BANDWIDTH", "SYNC", "HFILES",
-		"PROBLEM").withMinor("SERIAL", "BANDWIDTH", "REPLICATES", "HFILES", "TO")
+	t := newTable("PEER", "STATE", "BEHIND", "WAITING WALS", "TO", "REPLICATES", "SERIAL", "BANDWIDTH", "SYNC",
+		"HFILES", "PROBLEM").withMinor("SERIAL", "BANDWIDTH", "REPLICATES", "HFILES", "TO")
 	statuses := map[string]hbasemodel.PeerStatus{}
 	for _, s := range r.PeerStatus {
 		statuses[s.ID] = s
@@ -64,6 +64,10 @@ func showReplication(p *page, r *api.Replication) []section {
 			fmt.Sprintf("Positions of serial peers: %d; queued bulk-load files: %d.", r.RegionSequences, r.HFileRefs))
 	}
 	return []section{listSection("Peers", t, r.Peers.Keeping), queues}
+}
+
+func showOrphans(p *page, l *api.List[hbasemodel.Queue]) []section {
+	return []section{queuesSection(p, "", l.Rows, l.Keeping)}
 }
 
 func lagHue(s hbasemodel.PeerStatus) hue {

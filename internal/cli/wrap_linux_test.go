@@ -48,9 +48,9 @@ func TestOutputFitsTheTerminal(t *testing.T) {
 	withReports(l)
 	var all strings.Builder
 	for _, args := range []string{
-		"status", "doctor", "doctor --rules", "incident", "rs", "rs --cluster /hbase", "rs rs1 --cluster /hbase", "rs --dead",
-		"tables", "replication", "masters", "meta", "switches", "procedures", "sessions", "watches", "events", "tree /other",
-		"tree /hbase", "znode /hbase/master",
+		"status", "doctor", "doctor --rules", "incident", "rs", "rs --cluster /hbase", "rs --dead",
+		"rs rs1 --cluster /hbase", "tables", "replication", "masters", "meta", "switches", "procedures", "sessions",
+		"watches", "events", "tree /other", "tree /hbase", "znode /hbase/master",
 	} {
 		command := append(strings.Fields(args), "--admin", url)
 		for _, width := range []uint16{80, 97} {
@@ -76,7 +76,7 @@ func TestOutputFitsTheTerminal(t *testing.T) {
 func TestHelpFitsTheTerminal(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
-		args := append(strings.Fields(cmd.CommandPath())[1:], "--help")
+		args := strings.Fields(cmd.CommandPath() + " --help")[1:]
 		narrow := runOnTerminal(t, cmd.Root(), 80, args...)
 		for line := range strings.SplitSeq(narrow, "\n") {
 			if widthOf(line) > 80 && !strings.Contains(cmd.Example, line) {

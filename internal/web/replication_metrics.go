@@ -36,7 +36,8 @@ func (c replicationCollector) Collect(out chan<- prometheus.Metric) {
 		peers, _ := c.monitor.Peers(cluster.Parent) // none if the cluster has just disappeared
 		for _, p := range peers {
 			gauge := func(desc *prometheus.Desc, value float64) {
-				if m, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, value, cluster.Parent, p.ID); err == nil {
+				m, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, value, cluster.Parent, p.ID)
+				if err == nil {
 					out <- m // skipped if a client has chosen a name that is not UTF-8
 				}
 			}

@@ -99,7 +99,8 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P8", Name: "peer-disabled", Severity: Warning, outage: cannotCause,
-			When: fillIn("A replication peer is disabled. That is a notice at first, and a warning after %v.", t.Disabled),
+			When: fillIn("A replication peer is disabled. That is a notice at first, and a warning after %v.",
+				t.Disabled),
 			Explanation: "Nothing is shipped to a disabled peer. The other cluster falls behind, and HBase keeps " +
 				"all WALs for it in HDFS.",
 			Advice: "Run `enable_peer` in `hbase shell`, and the peer catches up. If it must stay disabled, add " +

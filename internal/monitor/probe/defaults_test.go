@@ -34,7 +34,7 @@ func TestDefaultChecksOnlyReadSamples(t *testing.T) {
 		w.expectCalls("rs1 Mutate", 0, 0)
 		w.expectOnlySamples(2 * time.Minute)
 		if got := *w.snapshot(0).Probes.Reports.Servers[w.servers[1].String()].Requests; got != 1 {
-			t.Errorf("got %d requests a second, want the 1 that the master reports", got)
+			t.Errorf("got %v requests a second, want the 1 that the master reports", got)
 		}
 		w.blockWriteHandlers()
 	})

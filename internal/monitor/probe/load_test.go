@@ -25,8 +25,10 @@ func regionReport(table string, n int, reads, writes uint64) *pb.ClusterWork_Reg
 
 func serverReport(host string, second, requests uint64, regions ...*pb.ClusterWork_Region) *pb.ClusterWork_Server {
 	return &pb.ClusterWork_Server{
-		Server:     &pb.ServerName{HostName: &host, Port: new(uint32(1)), StartCode: new(uint64(2))},
-		ServerLoad: &pb.ClusterWork_Load{ReportEndTime: new(second * 1000), NumberOfRequests: &requests, RegionLoads: regions},
+		Server: &pb.ServerName{HostName: &host, Port: new(uint32(1)), StartCode: new(uint64(2))},
+		ServerLoad: &pb.ClusterWork_Load{
+			ReportEndTime: new(second * 1000), NumberOfRequests: &requests, RegionLoads: regions,
+		},
 	}
 }
 
@@ -51,7 +53,8 @@ func describeRegions(d digest, host string) string {
 
 func TestRatesAreDifferencesBetweenTwoReports(t *testing.T) {
 	first := nextDigest(digest{},
-		serverReport("a", 100, 5, regionReport("t", 1, 9000, 0), regionReport("t", 2, 10, 10), regionReport("u", 3, 70, 0)),
+		serverReport("a", 100, 5, regionReport("t", 1, 9000, 0), regionReport("t", 2, 10, 10),
+			regionReport("u", 3, 70, 0)),
 		serverReport("idle", 100, 0, regionReport("t", 4, 500, 500)))
 	if got := describeRegions(first, "a") + " " + describeRegions(first, "idle"); got != "t/1:? t/2:? u/3:? t/4:0+0" ||
 		first.result.Busiest != nil || first.result.Tables["u"].Requests != nil {
@@ -83,7 +86,8 @@ func TestRequestsOfAServerThatStopsReportingBecomeUnknown(t *testing.T) {
 		for _, want := range []string{"t/1:10+0", "t/1:?", "t/1:?"} {
 			time.Sleep(visitInterval * 2 / 3)
 			d = nextDigest(d, last)
-			if got := describeRegions(d, "a"); got != want || (d.result.Servers["a,1,2"].Requests == nil) != (got == "t/1:?") {
+			got := describeRegions(d, "a")
+			if got != want || (d.result.Servers["a,1,2"].Requests == nil) != (got == "t/1:?") {
 				t.Errorf("got %q and %+v; want %q", got, d.result.Servers, want)
 			}
 		}

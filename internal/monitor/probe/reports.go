@@ -54,9 +54,12 @@ func (p *Prober) fetchReports(
 		return nil, digest{}, err
 	}
 	reports := out.GetClusterStatus().GetLiveServers()
-	s, err := p.o.Model.Snapshot(c.parent)
-	if err != nil || master.Readiness.State != hbasemodel.MasterReady { // it has not heard from all servers yet
+	if master.Readiness.State != hbasemodel.MasterReady { // it has not heard from all servers yet
 		return reports, digest{}, nil
+	}
+	s, err := p.o.Model.Snapshot(c.parent)
+	if err != nil {
+		return nil, digest{}, err
 	}
 	if before.epoch != master.Epoch { // a long time may have passed
 		before = digest{result: before.result}
