@@ -2,7 +2,6 @@ package hbasemodel
 
 import (
 	"strings"
-	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
@@ -31,9 +30,6 @@ type cluster struct {
 	hidden   map[string]int      // by the entry of Cluster.Hidden
 	closed   map[znodes.Kind]int // znodes that a client without a login may not read
 	largest  largest
-
-	// shipments has the time at which the position of a WAL was reached, by peer and WAL.
-	shipments map[[2]string]time.Time
 
 	backups     *rowCache[Master]
 	servers     *rowCache[RegionServer]
@@ -69,7 +65,7 @@ func newCluster(parent string, chosen bool) *cluster {
 		nodes: map[string]*node{}, backlog: map[string]compactNode{}, children: paths[string]{},
 		counts: map[znodes.Kind]int{}, serving: map[payload.ServerName]int{}, versions: map[string]int{},
 		owned: paths[SessionID]{}, listings: map[string]listing{}, accesses: map[Access]int{},
-		hidden: map[string]int{}, closed: map[znodes.Kind]int{}, shipments: map[[2]string]time.Time{},
+		hidden: map[string]int{}, closed: map[znodes.Kind]int{},
 		history: newHistory(), byKind: map[znodes.Kind]interface{ invalidate(rel string) }{},
 	}
 	c.backups = znodeRows(c, znodes.KindBackupMaster, support{}, c.backup)
@@ -133,7 +129,6 @@ func (c *cluster) set(rel string, n *node) (old *node) {
 		return nil
 	}
 	c.public = nil
-	c.trackShipment(n, old)
 	c.store(rel, n)
 	c.index(old, -1)
 	c.index(n, +1)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -129,14 +128,6 @@ func shownOf(t *testing.T, m *Model) map[string]*Snapshot {
 		s.Departures, s.Terms = nil, nil // they tell the past too
 		s.Meta = &View[MetaLocation]{Observed: s.Meta.Observed, Keeping: s.Meta.Keeping, Rows: timeless(s.Meta.Rows, func(l *MetaLocation) { l.Since = time.Time{} })}
 		s.Tables.Rows = timeless(s.Tables.Rows, func(t *Table) { t.Since = time.Time{} })
-		s.Replication.Queues.Rows = timeless(s.Replication.Queues.Rows, func(q *Queue) {
-			q.WALs = slices.Clone(q.WALs)
-			for i := range q.WALs {
-				if len(q.RecoveredFrom) > 0 { // it comes from the queue that was claimed
-					q.WALs[i].Shipped = time.Time{}
-				}
-			}
-		})
 		all[c.Parent] = s
 	}
 	m.mu.Lock()

@@ -181,7 +181,7 @@ type WAL struct {
 	// Created is when it was opened, the zero time where the name does not say.
 	Created time.Time `json:"created,omitzero"`
 	// Position is how many bytes of it were shipped, and Shipped is when. That is zero if nothing was shipped, or if
-	// the queue was claimed since then, and the model has not seen the claim.
+	// the queue was claimed since then.
 	Position int64     `json:"position"`
 	Shipped  time.Time `json:"shipped,omitzero" doc:"when position was reached; missing if that is not known"`
 	Origin   Origin    `json:"origin"`
@@ -206,39 +206,17 @@ func (c *cluster) queue(n *node) *Queue {
 	slices.SortFunc(q.WALs, func(a, b WAL) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 	})
+	for i, w := range q.WALs {
+		if w.Position > 0 && (len(id.Dead) == 0 || w.Origin.Version > 0) { // a claim copies the position
+			q.WALs[i].Shipped = w.Origin.Mtime
+		}
+	}
 	q.countClosed()
 	return q
 }
 
-// trackShipment remembers when a WAL's position was reached, and gives that time to the znode that a claim creates for
-// it. The original may be deleted before or after that. n replaces old, and either may be nil.
-func (c *cluster) trackShipment(n, old *node) {
-	wal := cmp.Or(n, old)
-	if wal.kind != znodes.KindQueueWAL || wal.origin.Length == 0 || c.whole != nil {
-		return
-	}
-	queue := above(wal.rel)
-	id, _ := znodes.ParseQueue(base(queue)) // a name that does not parse has no dead servers
-	key := [2]string{id.Peer, wal.name}
-	switch {
-	case n == nil && c.nodes["rs/"+base(above(queue))] != nil: // its owner has shipped all of it
-		delete(c.shipments, key)
-	case n == nil:
-	case len(id.Dead) > 0 && n.origin.Version == 0:
-		n.since = c.shipments[key]
-	default:
-		if len(c.shipments) > maxFullZnodes { // the queues of dead servers were deleted, and not claimed
-			clear(c.shipments)
-		}
-		c.shipments[key] = n.since
-	}
-}
-
 func walOf(n *node) WAL {
 	w := WAL{Name: n.name, Position: as[znodes.Position](n).Position, Origin: n.origin}
-	if w.Position > 0 {
-		w.Shipped = n.since
-	}
 	name, err := znodes.ParseWAL(n.name)
 	switch {
 	case err == nil:

@@ -45,7 +45,7 @@ func replication(t Thresholds) []Rule {
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
 			When: fillIn("A peer is over 5 min behind, and is not catching up. If its lag is not known: nothing "+
-				"was shipped from a closed WAL for %v.", t.StalePosition),
+				"is being shipped from a WAL that was closed %v ago.", t.StalePosition),
 			Explanation: "The other cluster lacks the latest edits, and the WALs that hold them pile up in HDFS.",
 			Advice: "`hquorum replication` shows the queues. Look for ReplicationSource in the log of the region " +
 				"server: is the other cluster up and reachable, and do the tables and their column families exist " +
@@ -211,7 +211,8 @@ func stalled(x *evaluation) {
 		return peerIf(q.Closed > 0 && q.OwnerLives && unmeasured[q.Peer] && x.isStalled(q), q)
 	}
 	x.addBacklogs(still, func(peer string, b *backlog) string {
-		return fmt.Sprintf("Nothing was shipped to %s for %s from %s", peer, textfmt.Duration(x.t.StalePosition), b)
+		return fmt.Sprintf("Nothing is being shipped to %s from %s, the oldest closed over %s ago", peer, b,
+			textfmt.Duration(x.t.StalePosition))
 	})
 }
 
@@ -256,10 +257,14 @@ func (x *evaluation) isStalled(q *hbasemodel.Queue) bool {
 		groups[name.Group] = append(groups[name.Group], w)
 	}
 	for _, wals := range groups {
-		first := wals[0]
-		rolled := len(wals) == 1 && q.Unlisted > 0 ||
-			len(wals) > 1 && (old(wals[1].Origin.Ctime) || claimed && old(cmp.Or(wals[1].Created, x.Now)))
-		if rolled && old(cmp.Or(first.Shipped, first.Origin.Mtime)) || claimed && old(first.Origin.Mtime) {
+		first := wals[0].Origin
+		rolled := len(wals) > 1 && old(wals[1].Origin.Ctime) || len(wals) == 1 && q.Unlisted > 0
+		if (claimed || rolled) && old(first.Mtime) {
+			return true
+		}
+		// A claim does not make a backlog younger, but the new owner needs some time to begin.
+		if claimed && first.Version == 0 && !x.recent(first.Ctime, x.t.Unclaimed) &&
+			len(wals) > 1 && old(cmp.Or(wals[1].Created, x.Now)) {
 			return true
 		}
 	}

@@ -144,7 +144,7 @@ var replicationCases = []ruleCase{
 	{
 		rule: "P3", how: "nothing is shipped", wait: 30 * time.Minute,
 		cause:   func(p *cluster) { p.peer(); p.queue(rs[1], "1", 2) },
-		subject: "peer 1", says: []string{"Nothing was shipped to peer 1 for 30 min"},
+		subject: "peer 1", says: []string{"Nothing is being shipped to peer 1", "over 30 min ago"},
 		cure: func(p *cluster) {
 			p.write("replication/rs/"+rs[1].String()+"/1/"+rs[1].Escaped()+".1000", znodes.Position{Position: 20})
 		},

@@ -182,8 +182,8 @@ func (c *twoClusters) killSourceWithBacklog(stalledSince time.Time) {
 	var r api.Replication
 	c.must(json.Unmarshal([]byte(c.ask(c.views()[0], "replication", "--cluster", sourceParent, "-o", "json")), &r))
 	for _, q := range r.Queues.Rows {
-		if len(q.RecoveredFrom) > 0 && q.WALs[0].Position > 0 && q.WALs[0].Shipped.Sub(stalledSince).Abs() > spare {
-			c.t.Errorf("got a claimed queue that has shipped at %v; want %v", q.WALs[0].Shipped, stalledSince)
+		if len(q.RecoveredFrom) > 0 && !q.WALs[0].Shipped.IsZero() {
+			c.t.Errorf("got a claimed queue that has shipped at %v; want no shipment", q.WALs[0].Shipped)
 		}
 	}
 }
