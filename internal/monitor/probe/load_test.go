@@ -108,6 +108,7 @@ func TestMembersShareTheLoadButNotAllRegions(t *testing.T) {
 			return serverReport("rs1", uint64(time.Now().Unix()), 1, regionReport("hot", 7, reads, 0)).ServerLoad
 		}
 		w.run(0)
+		time.Sleep(time.Minute) // so that this member runs the checks
 		w.run(1)
 		time.Sleep(2 * time.Minute)
 		w.set(func() { hotSince = time.Now() })
