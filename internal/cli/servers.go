@@ -117,8 +117,8 @@ func causeCells(d *hbasemodel.Leaver) (cause cell, why string) {
 }
 
 func showServers(p *page, v *api.RegionServers) []section {
-	t := newTable("SERVER", "REGIONS", "REQUESTS/S", "SIZE", "VERSION", "SINCE", "SESSION", "DRAINING", "META", "WEB UI",
-		"PROBLEM").withMinor("SESSION", "WEB UI", "VERSION", "SINCE", "SIZE", "META")
+	t := newTable("SERVER", "REGIONS", "REQUESTS/S", "SIZE", "VERSION", "SINCE", "SESSION", "DRAINING", "META",
+		"WEB UI", "PROBLEM").withMinor("SESSION", "WEB UI", "VERSION", "SINCE", "SIZE", "META")
 	for _, s := range v.Rows {
 		draining, meta := cell{}, ""
 		if s.Draining {

@@ -81,8 +81,8 @@ func fitHelp(help string, width int) string {
 		words := strings.TrimLeft(line, " ")
 		indent := len(line) - len(words)
 		firstWord, _, _ := strings.Cut(words, " ")
-		continues := words != "" && indent == len(leadingColumns.FindString(previous)) && indent != len(exampleIndent) &&
-			len(previous)+len(" "+firstWord) > helpWidth-minHelpSlack
+		continues := words != "" && indent == len(leadingColumns.FindString(previous)) &&
+			indent != len(exampleIndent) && len(previous)+len(" "+firstWord) > helpWidth-minHelpSlack
 		if previous = line; continues {
 			joined[len(joined)-1] += " " + words
 		} else {

@@ -73,7 +73,8 @@ func (s *source) report() *pb.ClusterWork_Load {
 	millis := func(t time.Time) *uint64 { return new(uint64(max(t.UnixMilli(), 0))) }
 	r := &pb.ReplicationLoadSource{
 		PeerId: new("dr"), SizeOfLogQueue: new(uint32(1)), TimeStampOfLastShippedOp: millis(s.shippedUpTo),
-		AgeOfLastShippedOp: new(uint64(s.lastShipped.Sub(s.shippedUpTo).Milliseconds())), ReplicationLag: new(uint64(0)),
+		AgeOfLastShippedOp: new(uint64(s.lastShipped.Sub(s.shippedUpTo).Milliseconds())),
+		ReplicationLag:     new(uint64(0)),
 	}
 	switch old := s.version < "2.3"; {
 	case s.stopped:
