@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/liveness"
 	"github.com/hquorum/hquorum/quorum"
@@ -37,7 +36,7 @@ The list is the znodes below draining.`,
 				for _, s := range d.Rows {
 					t.row(s)
 				}
-				p.sections(listSection("", t, hbasemodel.Keeping{}))
+				p.printOr(t, "none")
 			})
 		}),
 		changeDrainList(e, &cobra.Command{

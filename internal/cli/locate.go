@@ -13,7 +13,6 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/api/apitypes"
-	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/locate"
@@ -134,7 +133,7 @@ func showPlaces(p *page, v *api.Regions) {
 		t.row(boundCell(at.Start, "first"), boundCell(at.End, "last"), cmp.Or(names.of(at.Server), "none"),
 			livenessCell(at, p), stateCell(at.State), at.Encoded)
 	}
-	p.sections(listSection("", t, hbasemodel.Keeping{}))
+	p.printOr(t, "none")
 	if len(v.Rows) > 0 {
 		note := count(len(v.Rows), "region") + ", according to " + sourceName(v.Rows[0].Source) + "."
 		if bad > 0 {

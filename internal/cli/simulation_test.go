@@ -138,7 +138,7 @@ func simulationAfter(t *testing.T, steps, silence []string) *simulation {
 	s.client = serveAPI(t.Context(), s.l, nil)
 	s.client.requestTimeout = time.Second
 	t.Cleanup(s.client.close)
-	s.metrics.MustRegister(web.Metrics(s.l), web.ReplicationMetrics(s.l))
+	s.metrics.MustRegister(web.Metrics(s.l))
 	time.Sleep(2100 * time.Millisecond) // steps then fall between two evaluations, and race with neither
 	s.skipped.Add(int64(noon.Sub(s.now()) - time.Second))
 	s.wait(0)

@@ -221,8 +221,7 @@ func (p *process) serveAdmin(ctx context.Context, group *errgroup.Group, mon *mo
 		}
 		metrics := gatherer(admin.Collector(words), b, b.Kind, b.Version, b.Embedded)
 		observed := prometheus.NewRegistry()
-		observed.MustRegister(members,
-			web.Supervised(p.observers, web.Metrics(view), web.ReplicationMetrics(view), web.QuorumMetrics(view)))
+		observed.MustRegister(members, web.Supervised(p.observers, web.Metrics(view), web.QuorumMetrics(view)))
 		return adminRoutes(admin.Handler(words), prometheus.Gatherers{metrics, observed})
 	}), p.Config.Pprof)
 	p.admin.resume(site)

@@ -316,10 +316,6 @@ func (s *cachedValue[T]) get() T {
 
 // reports returns the current reports of a cluster's region servers, or nil.
 func (p *process) reports(parent string) *hbasemodel.Reports {
-	model := p.model.Load()
-	if model == nil {
-		return nil
-	}
-	probes, _ := model.Probes(parent) // nil for an unknown cluster
+	probes, _ := p.model().Probes(parent) // nil for an unknown cluster
 	return probes.CurrentReports(time.Now())
 }

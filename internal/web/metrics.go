@@ -9,7 +9,7 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// This file exports the doctor's verdicts and findings as Prometheus metrics.
+// This file exports the doctor's verdicts and findings, and the state of each cluster, as Prometheus metrics.
 
 var (
 	doctorProblems = prometheus.NewDesc("hquorum_doctor_problems",
@@ -31,12 +31,18 @@ var (
 		[]string{"cluster", "state"}, nil)
 	verdictState = prometheus.NewDesc("hquorum_hbase_verdict",
 		"1 for the state of the verdict: healthy, unchecked, warning or critical.", []string{"cluster", "state"}, nil)
+	peerEnabled = prometheus.NewDesc("hquorum_hbase_replication_peer_enabled",
+		"1 if this replication peer is enabled, and 0 if it is disabled.", []string{"cluster", "peer"}, nil)
+	peerLag = prometheus.NewDesc("hquorum_hbase_replication_lag_seconds",
+		"How far this peer is behind. Missing while that is not known.", []string{"cluster", "peer"}, nil)
+	peerWALs = prometheus.NewDesc("hquorum_hbase_replication_wals",
+		"Closed WALs that wait for this peer. Missing while that is not known.", []string{"cluster", "peer"}, nil)
 )
 
 // clusterCollector exports the doctor's results as metrics.
 type clusterCollector struct{ monitor *monitor.Monitor }
 
-// Metrics returns a collector of the verdict and the findings for each cluster.
+// Metrics returns a collector of the verdict, the findings, the servers and the peers of each cluster.
 func Metrics(l *monitor.Monitor) prometheus.Collector { return clusterCollector{l} }
 
 // Describe implements prometheus.Collector.
@@ -49,16 +55,16 @@ func (clusterCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- masterReady
 	out <- regionsByState
 	out <- verdictState
+	out <- peerEnabled
+	out <- peerLag
+	out <- peerWALs
 }
 
 // Collect implements prometheus.Collector.
 func (p clusterCollector) Collect(out chan<- prometheus.Metric) {
-	gauge := func(desc *prometheus.Desc, n int, labels ...string) {
-		if m, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, float64(n), labels...); err == nil {
-			out <- m // skipped if a client has chosen a parent that is not UTF-8
-		}
-	}
+	gauge := func(desc *prometheus.Desc, n int, labels ...string) { sendGauge(out, desc, float64(n), labels...) }
 	for _, c := range hbasemodel.WithoutJobs(p.monitor.Model().Clusters()) {
+		p.collectPeers(out, c.Parent)
 		found, err := p.monitor.Anomalies(c.Parent)
 		if err != nil { // the cluster has just disappeared
 			continue
@@ -104,6 +110,29 @@ func (p clusterCollector) Collect(out chan<- prometheus.Metric) {
 			gauge(regionsByState, r.Missing, c.Parent, "missing")
 			gauge(regionsByState, r.Overlapping, c.Parent, "overlapping")
 		}
+	}
+}
+
+// collectPeers exports the status of a cluster's replication peers. What is not known has no series.
+func (p clusterCollector) collectPeers(out chan<- prometheus.Metric, parent string) {
+	peers, _ := p.monitor.Peers(parent) // none if the cluster has just disappeared
+	for _, peer := range peers {
+		if peer.State != nil {
+			sendGauge(out, peerEnabled, float64(oneIf(!peer.Disabled())), parent, peer.ID)
+		}
+		if peer.LagMs != nil {
+			sendGauge(out, peerLag, float64(*peer.LagMs)/1000, parent, peer.ID)
+		}
+		if peer.WALs != nil {
+			sendGauge(out, peerWALs, float64(*peer.WALs), parent, peer.ID)
+		}
+	}
+}
+
+// sendGauge sends a sample, unless a client has chosen a name for one of its labels that is not UTF-8.
+func sendGauge(out chan<- prometheus.Metric, desc *prometheus.Desc, value float64, labels ...string) {
+	if m, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, value, labels...); err == nil {
+		out <- m
 	}
 }
 

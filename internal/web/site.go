@@ -199,7 +199,7 @@ func Serve(ctx context.Context, l net.Listener, hosts []string, o Options) error
 	if !o.Monitor.IsPast() {
 		site.Present.Handle("GET /metrics", ByAudience(o.Monitor, func(view *monitor.Monitor, _ bool) http.Handler {
 			metrics := prometheus.NewRegistry()
-			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view), ReplicationMetrics(view)))
+			metrics.MustRegister(Supervised(supervisor.Of(running, o.Log), Metrics(view)))
 			return admin.MetricsHandler(metrics)
 		}))
 	}
