@@ -117,18 +117,20 @@ func (l *Monitor) namesQuorum(servers []string, about hbasemodel.About) bool {
 	})
 }
 
-// sameServer compares two host:port. A host name also matches its first label, and all names of loopback and of the
-// wildcard address match each other.
+// sameServer compares two host:port. A name without a domain matches that name in any domain. All names of loopback and
+// of the wildcard address match each other.
 func sameServer(a, b string) bool {
-	key := func(address string) string {
+	split := func(address string) (name, domain, port string) {
 		host, port, _ := net.SplitHostPort(strings.ToLower(address)) // both are empty on failure
 		switch ip, err := netip.ParseAddr(host); {
 		case host == "" || ip.IsLoopback() || ip.IsUnspecified():
 			host = "localhost"
 		case err != nil:
-			host, _, _ = strings.Cut(host, ".")
+			host, domain, _ = strings.Cut(host, ".")
 		}
-		return host + ":" + port
+		return host, domain, port
 	}
-	return key(a) == key(b)
+	nameA, domainA, portA := split(a)
+	nameB, domainB, portB := split(b)
+	return nameA == nameB && portA == portB && (domainA == domainB || domainA == "" || domainB == "")
 }
