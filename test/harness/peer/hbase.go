@@ -79,7 +79,7 @@ type HBase struct {
 }
 
 // StartHBase fetches HBase where needed, starts its masters and region servers, and waits until the master is
-// initialised and every server has reported. ctx bounds the start only.
+// initialised and every server has reported. It waits for as long as HBase makes progress. ctx bounds the start only.
 func StartHBase(ctx context.Context, options HBaseOptions) (*HBase, error) {
 	options.Masters, options.RegionServers = cmp.Or(options.Masters, 1), cmp.Or(options.RegionServers, 1)
 	options.SessionTimeout = cmp.Or(options.SessionTimeout, 10*time.Second)
@@ -106,7 +106,13 @@ func StartHBase(ctx context.Context, options HBaseOptions) (*HBase, error) {
 	if options.Unstarted {
 		return h, nil
 	}
-	if err := h.startAll(ctx, firstMaster); err != nil {
+	err = whileProgressing(ctx, h.Dir, options.Progress, func(ctx context.Context) error {
+		return h.startAll(ctx, firstMaster)
+	})
+	if err == nil && !options.Unawaited {
+		err = h.classes.write(ctx, options.Progress)
+	}
+	if err != nil {
 		return nil, errors.Join(err, h.KillAll())
 	}
 	return h, nil
@@ -120,7 +126,7 @@ func (h *HBase) startAll(ctx context.Context, firstMaster int) error {
 	// A region server of HBase 3 that connects before the parent znode exists never learns where hbase:meta is.
 	if h.options.Version == HBase30 {
 		active := func() bool { return first.Said("Registered as active master") }
-		if err := first.awaitReady(ctx, 2*time.Minute, active); err != nil {
+		if err := first.awaitReady(ctx, noLimit, active); err != nil {
 			return err
 		}
 	}
@@ -137,18 +143,11 @@ func (h *HBase) startAll(ctx context.Context, firstMaster int) error {
 	if h.options.Unawaited {
 		return nil
 	}
-	err = h.AwaitStatus(ctx, 4*time.Minute, "all servers", func(s Status) bool {
-		return s.Active != "" && len(s.Backups) == h.options.Masters-1 && len(s.RegionServers) == h.options.RegionServers
+	// HBase's client gives up on the master after two minutes, so AwaitInitialised is repeated, too.
+	return h.AwaitStatus(ctx, noLimit, "all servers, and an initialised master", func(s Status) bool {
+		return s.Active != "" && len(s.Backups) == h.options.Masters-1 &&
+			len(s.RegionServers) == h.options.RegionServers && h.driver.AwaitInitialised(ctx) == nil
 	})
-	if err != nil {
-		return err
-	}
-	initialising, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	defer cancel()
-	if err := h.driver.AwaitInitialised(initialising); err != nil {
-		return err
-	}
-	return h.classes.write(ctx, h.options.Progress)
 }
 
 // Options returns those with which the cluster was started.
@@ -239,7 +238,8 @@ func (h *HBase) AwaitStatus(ctx context.Context, limit time.Duration, what strin
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waited in vain for %s: %w: last status %+v, %w (logs in %s)", what, ctx.Err(), last, err, h.Dir)
+			return fmt.Errorf("waited in vain for %s (last status %+v, logs in %s): %w", what, last, h.Dir,
+				errors.Join(ctx.Err(), err))
 		case <-tick.C:
 		}
 	}
