@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -17,6 +18,9 @@ import (
 
 const usualQuorum = "127.0.0.1:2181"
 
+// setupPattern finds the commands with which the tour begins.
+const setupPattern = `(?s)Begin with:\n(.*?)\n1\.`
+
 func TestTourWorksAsPrinted(t *testing.T) {
 	suite.In(t, suite.Demo)
 	download(t)
@@ -24,6 +28,31 @@ func TestTourWorksAsPrinted(t *testing.T) {
 		for _, ports := range []string{"free", "taken"} {
 			t.Run(target+"/"+ports, func(t *testing.T) { runFirstHour(t, target, ports == "taken") })
 		}
+	}
+}
+
+func TestTwoDemosStartTogether(t *testing.T) {
+	suite.In(t, suite.Demo)
+	download(t)
+	machine, err := lab.For(t).Add()
+	peer.Need(t, err)
+	u := &user{T: t, machine: machine, dir: peer.Folder(t)}
+	demos := []*peer.Process{u.startDemo("demo"), u.startDemo("demo")}
+	usual := 0
+	for _, demo := range demos {
+		u.awaitTour(demo)
+		t.Logf("a demo says\n%s", demo.LogTail(100))
+		if demo.Said("hbase.zookeeper.quorum=" + usualQuorum + "\n") {
+			usual++
+		}
+	}
+	if usual != 1 {
+		t.Errorf("got %d demos on %s; want 1", usual, usualQuorum)
+	}
+	for _, demo := range demos {
+		u.setup = u.findAll(setupPattern, demo.LogTail(100))[0]
+		u.runUntilOutput("hquorum status", "HEALTHY: 2 region servers up")
+		u.interrupt(demo)
 	}
 }
 
@@ -47,14 +76,14 @@ func runFirstHour(t *testing.T, target string, taken bool) {
 		// Not 16000: the example of a master announces that port, so crash detection would connect to it.
 		u.occupy(usualQuorum, "127.0.0.1:8080", "127.0.0.1:16001")
 	}
-	u.demo = u.start("TMPDIR=" + u.dir + " make " + target + " HBASE=" + string(peer.HBase26))
-	u.awaitOutput(u.demo, "Ctrl-C stops everything")
+	u.demo = u.startDemo(target)
+	u.awaitTour(u.demo)
 	u.screen = u.findAll(`(?s)\n(The dashboard: .*)`, u.demo.LogTail(100))[0]
 	t.Logf("the demo ends with\n%s", u.screen)
 	if lines := strings.Count(u.screen, "\n") + 1; lines > 24 {
 		t.Errorf("got a last screen of %d lines; want at most 24", lines)
 	}
-	u.setup = u.findAll(`(?s)Begin with:\n(.*?)\n1\.`, u.screen)[0]
+	u.setup = u.findAll(setupPattern, u.screen)[0]
 	quorum := usualQuorum
 	if taken {
 		quorum = u.findAll(`Port 2181 is taken.* use (\S+)\.`, u.screen)[0]
@@ -86,6 +115,21 @@ func runFirstHour(t *testing.T, target string, taken bool) {
 	if left, _ := filepath.Glob(u.dir + "/hquorum-demo-*"); len(left) > 0 {
 		t.Errorf("got %v after Ctrl-C; want no folder", left)
 	}
+}
+
+func (u *user) startDemo(target string) *peer.Process {
+	return u.start("TMPDIR=" + u.dir + " make " + target + " HBASE=" + string(peer.HBase26))
+}
+
+// awaitTour waits until a demo has printed its tour. A demo that is still starting says so every minute.
+func (u *user) awaitTour(demo *peer.Process) {
+	const end = "Ctrl-C stops everything"
+	for screen := ""; !strings.Contains(screen, end) && demo.Alive(); screen = demo.LogTail(100) {
+		poll.Until(u, waitLimit, "a further line after\n"+screen, func() bool {
+			return demo.LogTail(100) != screen || !demo.Alive()
+		})
+	}
+	u.awaitOutput(demo, end)
 }
 
 // occupy listens at addresses as another program would, and fails the test if anybody connects.
@@ -173,11 +217,15 @@ func (u *user) takeTour() {
 		"pid master": {"over in", "crashed"}, "pid meta": {"1 up, 1 down"}, "pid leader": {"2 of 3 members"},
 		"hquorum incident": {"Servers that left"}, "client scan": {"Healthy", "Backup master localhost:", "2 up"},
 	}
+	peer.Need(u, checkContains(u.screen, "client hammer"))
 	for i, command := range commands {
 		out, want := u.run(command), u.findAll(`"([^"]+)"`, texts[i])
 		u.Logf("$ %s\n%s", command, out)
 		if checkContains(out, want...) != nil { // a slow machine needs more time than the step's sleep
 			u.runUntilOutput(command[strings.LastIndex(command, ";")+1:], want...)
+		}
+		if strings.Contains(command, "client hammer") {
+			u.findsHotRegion(out)
 		}
 		for part, shown := range onDashboard {
 			if strings.Contains(command, part) {
@@ -191,6 +239,24 @@ func (u *user) takeTour() {
 		}
 	}
 	u.awaitOutput(u.demo, "has started again")
+}
+
+// findsHotRegion checks that the output of the tour's step names the hammered region, and the server that has it.
+func (u *user) findsHotRegion(out string) {
+	// The rate has at least two digits, which the few requests of the examples do not reach.
+	note := regexp.MustCompile(`busiest region is (\w+) of table myTable2 on (\S+), with \d[\d,]+`)
+	var hot []string
+	poll.UntilNil(u, waitLimit, "the hot region", func() error {
+		if hot = note.FindStringSubmatch(strings.Join(strings.Fields(out), " ")); hot != nil {
+			return nil
+		}
+		out = u.run("hquorum rs") // a slow machine needs more time than the step
+		return fmt.Errorf("got\n%s\nwant a match of %s", out, note)
+	})
+	region, server := hot[1], hot[2]
+	located := u.run("hquorum locate --cluster /hbase myTable2 java")
+	peer.Need(u, checkContains(located, region, strings.Replace(server, ":", ",", 1)))
+	peer.Need(u, checkContains(u.run("hquorum rs "+server), region))
 }
 
 // loseEachMember checks that the tour's commands work without any one member, and that the demo brings it back.

@@ -26,6 +26,7 @@ type demo struct {
 	three  bool // start three members instead of one server
 
 	begun   time.Time
+	ports   portClaim       // held until all processes have ended
 	parent  string          // HBase's znode in the quorum
 	dir     string          // holds everything that the demo writes
 	binary  string          // the path of hquorum
@@ -48,6 +49,8 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if d.dir, err = os.MkdirTemp("", "hquorum-demo-"); err != nil {
 		return err
 	}
+	d.ports = claimUsualPorts(claimPort)
+	defer d.ports.release()
 	defer func() {
 		if err != nil && ctx.Err() != nil { // whatever failed, it failed because of the interruption
 			err = errInterrupted

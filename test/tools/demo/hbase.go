@@ -15,13 +15,16 @@ const sessionTimeout = 90 * time.Second
 // The table that the README and the examples use.
 const table, family = "myTable2", "cf1"
 
+// javaRow is the row that the demo writes, and that the tour hammers. HBase 2.2 counts only gets that find a row.
+const javaRow = "java"
+
 // startHBase starts the cluster, and uses it through HBase's own client.
 func (d *demo) startHBase(ctx context.Context, version peer.HBaseVersion) error {
 	// The first download can take minutes, so it comes before the choice of ports.
 	if _, err := peer.Classpath(ctx, "hbase-"+string(version), d.progress); err != nil {
 		return err
 	}
-	ports, err := orFreePorts(masterPort, masterPort+1, regionServerPort, regionServerPort+1)
+	ports, err := d.ports.orFreePorts(masterPort, masterPort+1, regionServerPort, regionServerPort+1)
 	if err != nil {
 		return err
 	}
@@ -42,7 +45,7 @@ func (d *demo) startHBase(ctx context.Context, version peer.HBaseVersion) error 
 		return err
 	}
 	d.log("HBase's Java client has created the table %s with the column family %s", table, family)
-	return d.putAndGet(ctx, "java", "Hello from Java")
+	return d.putAndGet(ctx, javaRow, "Hello from Java")
 }
 
 // putAndGet writes a row with HBase's own client, and reads it back.

@@ -1,5 +1,5 @@
 // Command demo starts hquorum and a real HBase on it, and prints a tour for the user to paste. Until Ctrl-C, it
-// restarts whatever the user kills. It takes the usual ports if they are free.
+// restarts whatever the user kills. It takes the usual ports if they are free, and no other demo has them.
 //
 //	make demo
 //	HBASE=2.2.3 make demo

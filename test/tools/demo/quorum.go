@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,7 +25,7 @@ func (d *demo) startQuorum(ctx context.Context) error {
 	}
 	options.Each = func(i int, own *peer.HquorumOptions) {
 		own.Dir = filepath.Join(d.dir, fmt.Sprint("n", i))
-		own.Addr, own.AdminAddr = addressIfFree(clientPort+i), addressIfFree(adminPort+i)
+		own.Addr, own.AdminAddr = d.ports.addressIfFree(clientPort+i), d.ports.addressIfFree(adminPort+i)
 	}
 	var err error
 	d.servers, err = start(ctx, size, options)
@@ -71,7 +70,7 @@ func (d *demo) checkQuorum() error {
 	if _, err := peer.FourLetters(d.quorum, "srvr"); err != nil {
 		return fmt.Errorf("--quorum %s: nothing answers there: %w", d.quorum, err)
 	}
-	d.parent = "/hbase-demo-" + strconv.FormatInt(d.begun.Unix(), 36) // never the znodes of another cluster
+	d.parent = "/hbase-demo-" + strings.ToLower(rand.Text()[:8]) // never the znodes of another cluster
 	d.log("using the quorum at %s", d.quorum)
 	return nil
 }
@@ -121,7 +120,7 @@ func (d *demo) move(ctx context.Context) error {
 	d.log("hquorum join --zk %s: it copies the ZooKeeper, and follows it", d.quorum)
 	server, err := peer.StartHquorum(ctx, peer.HquorumOptions{
 		Binary: d.binary, Dir: filepath.Join(d.dir, "n0"), Addr: d.quorum, Join: []string{d.quorum},
-		Admin: true, AdminAddr: addressIfFree(adminPort),
+		Admin: true, AdminAddr: d.ports.addressIfFree(adminPort),
 	})
 	if err != nil {
 		return err

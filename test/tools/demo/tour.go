@@ -31,6 +31,8 @@ func (d *demo) steps() []step {
 		return append(steps, rows)
 	}
 	steps = append(steps,
+		step{`Hammer one row for 40 s, and watch its server on the dashboard. You will see "The busiest region".`,
+			"client hammer " + table + " " + javaRow + " 40; hquorum rs"},
 		step{`Kill the active master. You will see that the backup has "failed over", and how fast.`,
 			"kill -9 $(pid master); sleep 5; hquorum status"},
 		step{`Kill the server of hbase:meta. You will see "1 of 2 region servers up", and meta on the other.`,
@@ -74,7 +76,7 @@ func (d *demo) printTour() error {
 	for i, s := range d.steps() {
 		line("%d. %s\n     %s", i+1, s.text, s.command)
 	}
-	line("\nAlso try: client put %s row1 %s:a hello, and examples/README.md. pid lists all processes.", table, family)
+	line("Also try: client put %s row1 %s:a hello, and examples/README.md. pid lists all processes.", table, family)
 	line("Ctrl-C stops everything, and deletes the data and the logs in %s.", d.dir)
 	_, err = fmt.Fprint(d.out, screen.String())
 	return err

@@ -113,6 +113,7 @@ public final class Driver {
       case "put":
       case "get":
       case "fill":
+      case "hammer":
       case "scan":
         return rows(a);
       case "get-anew":
@@ -168,6 +169,14 @@ public final class Driver {
           }
           table.put(puts);
           return null;
+        case "hammer": // TABLE ROW SECONDS
+          long end = System.nanoTime() + Long.parseLong(a[3]) * 1_000_000_000L;
+          int reads = 0;
+          for (; System.nanoTime() - end < 0; reads++) {
+            table.get(new Get(bytes(a[2])));
+            Thread.sleep(1); // leaves the CPU of a small machine to the servers
+          }
+          return "read the row " + reads + " times";
         default:
           Map<String, Object> found = new LinkedHashMap<>();
           try (ResultScanner scanner = table.getScanner(new Scan())) {
