@@ -160,7 +160,7 @@ func (s *service) astray(parent string, err error) error {
 	case regions.BadQuestion:
 		status = 400
 	}
-	problem := huma.NewError(status, err.Error(), details...)
+	problem := huma.NewError(status, f.Problem, details...)
 	if m, ok := problem.(*huma.ErrorModel); ok {
 		m.Type = "urn:hquorum:" + string(f.Kind)
 	}

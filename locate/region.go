@@ -30,7 +30,8 @@ type Region struct {
 	Server payload.ServerName `json:"server,omitzero"`
 	// State is HBase's, such as OPEN, CLOSED or OPENING; empty before 2.0.
 	State string `json:"state,omitempty"`
-	// Source is the server of hbase:meta that told all this.
+	// Source is the server of hbase:meta that told all this. It is the zero value for the region of hbase:meta
+	// itself, whose place comes from the quorum.
 	Source payload.ServerName `json:"source,omitzero"`
 }
 

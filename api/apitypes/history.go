@@ -50,8 +50,21 @@ type Change struct {
 }
 
 // By returns the name of the master or region server that made the change. For any other client it returns the session,
-// with the address and the user if they are known.
+// with the address and the user if they are known. It returns "" if nobody made the change, because the znode went with
+// its session.
 func (c *Change) By() string {
+	if c.sessionEnded() {
+		return ""
+	}
+	return c.client()
+}
+
+func (c *Change) sessionEnded() bool {
+	return c.Cause == hbasemodel.CauseClosed || c.Cause == hbasemodel.CauseExpired ||
+		c.Cause == hbasemodel.CauseShimDied
+}
+
+func (c *Change) client() string {
 	if c.Server != "" || c.Session == 0 {
 		return c.Server
 	}
@@ -76,14 +89,19 @@ func (c *Change) Meaning() string {
 	case len(parts) > 0:
 	case c.Kind == hbasemodel.DataSet, c.Kind == hbasemodel.ACLSet:
 		parts = append(parts, "rewritten without a change")
+	case c.sessionEnded():
+		parts = append(parts, strings.TrimSuffix("its session ended: "+c.client(), ": "))
+	case c.Cause != "" && c.Summary != "": // the summary may say that a server is up
+		parts = append(parts, "was: "+brief(c.Summary))
 	default:
 		parts = append(parts, brief(c.Summary))
 	}
+	text := strings.Join(parts, ", ")
 	if c.Cause != "" {
 		left := hbasemodel.Event{Cause: c.Cause, Crashed: c.Crashed, Origin: hbasemodel.Origin{Path: c.Path}}
-		parts = append(parts, "("+serverstate.DepartureOfEvent(left).Words()+")")
+		text += " (" + serverstate.DepartureOfEvent(left).Words() + ")"
 	}
-	return strings.Join(parts, ", ")
+	return strings.TrimSpace(text)
 }
 
 // Field is a part of a znode that was changed.

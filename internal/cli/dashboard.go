@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/hquorum/hquorum/internal/base/input"
+	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/config"
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
@@ -44,6 +45,8 @@ proxy with a login, add --admin-show-protected.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, flush := startLog(cmd, config.Options{LogLevel: "info"})
 			defer flush()
+			textfmt.AdviseDashboard(true)
+			defer textfmt.AdviseDashboard(false)
 			if err := files.Check(len(servers) > 0); err != nil {
 				return err
 			}

@@ -242,7 +242,11 @@ func showFindings(p *page, found *doctorResult, stale, all bool) {
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(found.Verdicts)) {
 		if v := found.Verdicts[cluster]; v.State == monitor.Unchecked && !stale {
-			p.paragraph("", cell{text: "The regions of " + cluster + " are not fully checked: " + v.Unchecked + "."})
+			how := " are not fully checked: "
+			if v.Regions == nil {
+				how = " are not checked: "
+			}
+			p.paragraph("", cell{text: "The regions of " + cluster + how + v.Unchecked + "."})
 		}
 	}
 	showUnmatchedSilences(p, found.Rows)

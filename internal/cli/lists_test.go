@@ -165,9 +165,9 @@ func TestSinkIsTheCauseOnlyOnThisQuorum(t *testing.T) {
 		key, want, cause string
 		running          bool
 	}{
-		{"zk1,zk2:2181:/dr", "behind, because its cluster /dr is down.", "/dr", true},
-		{"hbase+zk://ZK2.example.com:2181/dr", "behind, because its cluster /dr is down.", "/dr", true},
-		{"zk2:2181:/dr", "behind, because its cluster /dr is down.", "", false}, // no page for a planned shutdown
+		{"zk1,zk2:2181:/dr", "behind. Its cluster /dr is down.", "/dr", true},
+		{"hbase+zk://ZK2.example.com:2181/dr", "behind. Its cluster /dr is down.", "/dr", true},
+		{"zk2:2181:/dr", "behind. Its cluster /dr is down.", "", false}, // no page for a planned shutdown
 		{"far:2181:/dr", "The peer may be this quorum's cluster /dr, which is down.", "", true},
 		{"zk2:2182:/dr", "The peer may be this quorum's cluster /dr, which is down.", "", true},
 		{"zk2:2181:/other", "is furthest behind.", "", true},

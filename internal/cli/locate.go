@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -116,18 +118,22 @@ func showPlace(p *page, at *apitypes.Place) {
 	field("status", livenessCell(at, p))
 	field("state", stateCell(r.State))
 	field("source", cell{text: sourceText(p, at)})
-	if at.Problem != "" {
+	if at.Transition != "" {
+		field("impact", cell{"requests to these rows wait: the region is " + at.Transition, amber})
+	} else if at.Problem != "" {
 		field("impact", cell{"requests to these rows fail", red})
 	}
 }
 
 func showPlaces(p *page, v *api.Regions) {
 	t := newTable("START", "END", "SERVER", "STATUS", "STATE", "ENCODED").withMinor("END", "ENCODED")
-	bad := 0
+	bad, transitions := 0, map[string]int{}
 	names := newServerNames(v.Rows, func(at apitypes.Place) payload.ServerName { return at.Server })
 	for i := range v.Rows {
 		at := &v.Rows[i]
-		if at.Problem != "" {
+		if at.Transition != "" {
+			transitions[at.Transition]++
+		} else if at.Problem != "" {
 			bad++
 		}
 		t.row(boundCell(at.Start, "first"), boundCell(at.End, "last"), cmp.Or(names.of(at.Server), "none"),
@@ -138,6 +144,9 @@ func showPlaces(p *page, v *api.Regions) {
 		note := count(len(v.Rows), "region") + ", according to " + sourceName(v.Rows[0].Source) + "."
 		if bad > 0 {
 			note += " " + textfmt.Count(bad, "is", "are") + " not served."
+		}
+		for _, words := range slices.Sorted(maps.Keys(transitions)) {
+			note += " " + textfmt.Count(transitions[words], "is", "are") + " " + words + "."
 		}
 		p.note("%s", note)
 	}

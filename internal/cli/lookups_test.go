@@ -101,12 +101,16 @@ func TestLookupsThatFail(t *testing.T) {
 	}{
 		"no meta": {func(q *sourcetest.Quorum) { q.Delete("/hbase/meta-region-server") }, "locate orders a", []string{"the quorum has no /hbase/meta-region-server", "check: is a master active"}},
 		"meta dead, its znode remains": {func(q *sourcetest.Quorum) { appoint(q, refused, h.Master) }, "locate orders a",
-			[]string{"hbase:meta cannot be read: its server " + refused.String(), "connection refused", "check: its znode is there but nothing listens"}},
+			[]string{"hbase:meta cannot be read: its server " + refused.Address() + " refuses connections",
+				"check: its znode is there but nothing listens"}},
 		"meta dead": {func(q *sourcetest.Quorum) { appoint(q, h.Meta, h.Master); q.Delete("/hbase/rs/" + h.Meta.String()) }, "locate orders --all",
 			[]string{h.Meta.String() + " is gone", "check: hquorum rs --dead"}},
-		"meta silent": {func(q *sourcetest.Quorum) { appoint(q, silent, h.Master) }, "locate orders a", []string{"its server " + silent.String(), "check: its process holds its session but does not answer"}},
-		"no master":   {func(q *sourcetest.Quorum) { q.Delete("/hbase/master") }, "schema orders", []string{"no master is active", "though 1 wait", "check: start a master"}},
-		"master dead": {func(q *sourcetest.Quorum) { appoint(q, h.Meta, refused) }, "schema --all", []string{"the active master cannot be asked: " + refused.String(), "nothing listens"}},
+		"meta silent": {func(q *sourcetest.Quorum) { appoint(q, silent, h.Master) }, "locate orders a",
+			[]string{"its server " + silent.Address() + " does not answer",
+				"check: its process holds its session but does not answer"}},
+		"no master": {func(q *sourcetest.Quorum) { q.Delete("/hbase/master") }, "schema orders", []string{"no master is active", "though 1 wait", "check: start a master"}},
+		"master dead": {func(q *sourcetest.Quorum) { appoint(q, h.Meta, refused) }, "schema --all",
+			[]string{"the active master cannot be asked: " + refused.Address(), "nothing listens"}},
 	} {
 		url := lookups(t, c.change)
 		out, _, err := run(t, nil, append(strings.Fields(c.args), "--admin", url)...)

@@ -67,7 +67,11 @@ func (m PeerState) Evaluate(r *memberstatus.Report) membership.Condition {
 	})
 }
 
-const problemRefused = "refuses connections"
+const problemRefused, problemClosed = "refuses connections", "has closed its connections"
+
+// maxExitTime is how long the port of a process that has died may go on closing connections. Only after that time does
+// this suggest a mistake in the configuration.
+const maxExitTime = 10 * time.Second
 
 // PolledQuorum is a quorum with an embedded etcd, as one of its members sees it.
 type PolledQuorum interface {
@@ -137,6 +141,8 @@ func (p *Poller) Poll(ctx context.Context) {
 			continue
 		case r.Refused:
 			now.Problem = problemRefused
+		case r.Closed && p.missingFor(r.Address) < maxExitTime:
+			now.Problem = problemClosed
 		case now.Problem == "" && r.ID != self.Members[i].ID:
 			now.Problem = "answers with the data of another member (ID " + r.ID + ")"
 		case now.Problem == "":
@@ -187,6 +193,16 @@ func (p *Poller) record(address string, now PeerState) (before PeerState, record
 	}
 	p.states[address] = now
 	return before, true
+}
+
+// missingFor returns for how long the member at an address has been missing, or 0.
+func (p *Poller) missingFor(address string) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if state := p.states[address]; state.Problem != "" {
+		return time.Since(state.Since)
+	}
+	return 0
 }
 
 // recordRefused records that a member's port refuses connections, and reports whether the member was present until now.

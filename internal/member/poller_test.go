@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -110,6 +111,29 @@ func TestFlushOutlastsOneBadRoundOnly(t *testing.T) {
 			if p.noteFlush(round.found); p.Flush() != round.want {
 				t.Errorf("after round %d: Flush() = %v; want %v", i, p.Flush(), round.want)
 			}
+		}
+	})
+}
+
+// closingQuorum is a fakeQuorum in which b closes each connection.
+type closingQuorum struct{ fakeQuorum }
+
+func (closingQuorum) ProbeOthers(context.Context, *bootstrap.Handshake) []bootstrap.Reply {
+	return []bootstrap.Reply{{Address: "b:1", Closed: true, Failure: "closes the connection (check --peer-cert)"}}
+}
+
+func TestCertificateIsSuspectedOnlyIfConnectionsKeepClosing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &Poller{Quorum: fakeQuorum{}}
+		p.Poll(t.Context())
+		time.Sleep(time.Hour)
+		p.Quorum = closingQuorum{}
+		for round, want := range []bool{false, false, true} {
+			p.Poll(t.Context())
+			if got := p.Members()[1].Problem; got == "" || strings.Contains(got, "--peer-cert") != want {
+				t.Errorf("round %d: got the problem %q; want one, with advice about --peer-cert: %t", round, got, want)
+			}
+			time.Sleep(maxExitTime / 2)
 		}
 	})
 }

@@ -252,7 +252,7 @@ func (l *Monitor) serverOf(z *hbasemodel.Znode) string {
 func fieldsOf(z *Znode) map[string]string {
 	fields := map[string]string{}
 	for _, a := range z.ACL {
-		fields["acl"] = strings.TrimSpace(fmt.Sprintf("%s %s:%s %s", fields["acl"], a.Scheme, a.ID, a.Perms))
+		fields["acl"] = strings.TrimPrefix(fmt.Sprintf("%s, %s:%s %s", fields["acl"], a.Scheme, a.ID, a.Perms), ", ")
 	}
 	switch {
 	case z.Decoded != nil && z.Decoded.Message != nil:
@@ -333,7 +333,6 @@ func (l *Monitor) whyNoHistory() string {
 	if server, is := l.o.Quorum.(incident.LogHolder); is && server.FindingLog() == nil {
 		return "this hquorum keeps no history: set " + textfmt.ServeFlags("--keep-history")
 	}
-	return "the client port does not show the past: " + textfmt.FlagOrField(
-		"use --admin URL for an hquorum server, or --zk-data DIR for the files of a ZooKeeper",
-		"ask an hquorum server on its admin port")
+	return "the client port does not show the past: ask an hquorum server " + textfmt.AdminPort() +
+		textfmt.FlagOrField(", or use --zk-data DIR for the files of a ZooKeeper", "")
 }

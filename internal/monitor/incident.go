@@ -201,9 +201,13 @@ func (l *Monitor) collectChanges(
 			maxForeignChanges, i.Cluster))
 	}
 	for _, c := range foreign[:min(len(foreign), maxForeignChanges)] {
-		f.ForeignChanges = append(f.ForeignChanges, incident.Change{
+		change := incident.Change{
 			Time: c.Time, Zxid: c.Zxid, Kind: c.Kind, Path: c.Path, By: c.By(), Meaning: c.Meaning(),
-		})
+		}
+		if c.Kind == hbasemodel.ACLSet && len(c.Fields) == 1 {
+			change.ACL = c.Fields[0]
+		}
+		f.ForeignChanges = append(f.ForeignChanges, change)
 	}
 	return err
 }

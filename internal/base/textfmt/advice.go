@@ -11,10 +11,13 @@ import (
 //
 // It also has the texts that show a visitor, who has no login, that something is hidden and how to see it.
 
-var isCommand atomic.Bool
+var isCommand, isDashboard atomic.Bool
 
 // AdviseFlags declares that this process is the command hquorum. Call it first of all: some texts are made only once.
 func AdviseFlags() { isCommand.Store(true) }
+
+// AdviseDashboard declares whether this process is `hquorum dashboard`, which has no flag --admin.
+func AdviseDashboard(is bool) { isDashboard.Store(is) }
 
 // FlagOrField returns forCommand in the hquorum command, and forProgram in any other program.
 func FlagOrField(forCommand, forProgram string) string {
@@ -46,7 +49,12 @@ func SilenceOption(entry string) string {
 func CountersOption() string { return FlagOrField("--hbase-counters", "lookout.Options.Counters") }
 
 // AdminPort returns the phrase for how to get the information that hquorum does not serve on its client port.
-func AdminPort() string { return FlagOrField("with --admin", "on its admin port") }
+func AdminPort() string {
+	if isDashboard.Load() {
+		return "on its own dashboard"
+	}
+	return FlagOrField("with --admin", "on its admin port")
+}
 
 // fieldOfFlag has the Go field for each flag that an error of a server can name.
 var fieldOfFlag = map[string]string{

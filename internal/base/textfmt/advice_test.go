@@ -31,3 +31,15 @@ func TestOnlyTheCommandGetsBareFlags(t *testing.T) {
 		t.Errorf("in the command, Serve() = %q; want %q", got, text)
 	}
 }
+
+func TestDashboardIsNotToldToUseAFlagThatItLacks(t *testing.T) {
+	defer isCommand.Store(isCommand.Swap(true))
+	for _, c := range []struct {
+		dashboard bool
+		want      string
+	}{{true, "on its own dashboard"}, {false, "with --admin"}} {
+		if AdviseDashboard(c.dashboard); AdminPort() != c.want {
+			t.Errorf("in a dashboard: %t: AdminPort() = %q; want %q", c.dashboard, AdminPort(), c.want)
+		}
+	}
+}

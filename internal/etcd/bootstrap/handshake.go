@@ -91,6 +91,8 @@ type Reply struct {
 	// Refused means that the address has refused the connection. Absent means either that, or that its host name does
 	// not exist.
 	Absent, Refused bool
+	// Closed means that the server has closed the connection without an answer.
+	Closed bool
 	// Took is how long the Handshake took to arrive.
 	Took time.Duration
 }

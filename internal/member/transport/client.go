@@ -109,7 +109,7 @@ func (p *Client) Probe(ctx context.Context, url string) bootstrap.Reply {
 	_, err := p.Call(ctx, http.MethodGet, url+handshakePath, nil, g)
 	if err != nil {
 		return bootstrap.Reply{Address: bootstrap.Address(url), Failure: p.Explain(err), Absent: isAbsent(err),
-			Refused: errors.Is(err, syscall.ECONNREFUSED)}
+			Refused: errors.Is(err, syscall.ECONNREFUSED), Closed: isClosed(err)}
 	}
 	return bootstrap.Reply{Address: bootstrap.Address(url), Handshake: g, Took: time.Since(began)}
 }
@@ -157,6 +157,8 @@ func isAbsent(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &unknown) && unknown.IsNotFound
 }
 
+func isClosed(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) }
+
 // Explain turns the error of a probe into bootstrap.Reply's Failure.
 func (p *Client) Explain(err error) string {
 	var (
@@ -193,7 +195,7 @@ func (p *Client) Explain(err error) string {
 		return "requires TLS (use the same --members and --secret-file on all)"
 	case errors.As(err, &status), errors.As(err, new(*json.SyntaxError)), errors.As(err, new(tls.RecordHeaderError)):
 		return "is not the peer port of an hquorum (check the port)"
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case isClosed(err):
 		return "closes the connection (is it the peer port, and is --peer-cert for this server's address?)"
 	}
 	return "does not answer (is the machine up, and does its firewall allow the port?)"

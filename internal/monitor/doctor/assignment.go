@@ -133,7 +133,7 @@ func masterNotReady(x *evaluation) {
 	if m.At.Sub(active.Since) < x.t.NotReady {
 		f.hold = untilNextAnswer
 	}
-	f.summary = "The master " + m.Server.Address() + " is active, but "
+	f.summary = "The active master " + m.Server.Address() + " is "
 	awaited := slices.IndexFunc(x.probes.Strays, awaitedByMaster)
 	switch {
 	case m.Readiness.State == hbasemodel.MasterNotRunning:
@@ -255,8 +255,9 @@ func stuckRegions(x *evaluation) {
 	}
 	if len(stuck) > 0 {
 		f.since, f.affected = stuck[0].Since, len(stuck)
-		f.summary = fmt.Sprintf("%s been in transition for more than %s: %s",
-			count(len(stuck), "region has", "regions have"), ongoing(x.t.Transition), regionNames(stuck, true))
+		f.summary = count(len(stuck), "region is", "regions are") + " stuck in transition"
+		f.detail = fmt.Sprintf(" That has lasted for more than %s: %s.",
+			ongoing(x.t.Transition), regionNames(stuck, true))
 		x.blameSettings(&f, stuck[0].Table)
 		x.add(f)
 	}
@@ -290,8 +291,8 @@ func strayRegions(x *evaluation) {
 	}
 	for server, regions := range byServer {
 		f := finding{subject: server.String(), merged: true, affected: len(regions)}
-		f.summary = fmt.Sprintf("%s recorded on the dead server %s: %s",
-			count(len(regions), "region is", "regions are"), server, regionNames(regions, false))
+		f.summary = count(len(regions), "region is", "regions are") + " recorded on a dead server"
+		f.detail = fmt.Sprintf(" hbase:meta names %s for %s.", server, regionNames(regions, false))
 		if x.Snapshot.MasterProcedures() != nil {
 			f.advice = "The master has no procedure for this server, so " +
 				x.hbck2("scheduleRecoveries", server.String()) + "." + replaysWALs + reusedIDs

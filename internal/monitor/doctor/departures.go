@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -20,7 +21,7 @@ func (x *evaluation) wantedDown() []*hbasemodel.Leaver {
 	})
 }
 
-// serversDown reports all failed region servers as one finding. Its summary describes the first one that aborted, if
+// serversDown reports all failed region servers as one finding. Its message describes the first one that aborted, if
 // any, because an abort has a reason.
 func serversDown(x *evaluation) {
 	down := x.wantedDown()
@@ -47,8 +48,9 @@ func serversDown(x *evaluation) {
 		}
 	}
 	f.summary = who + " " + departureVerb(lead)
+	cause := ""
 	if !alike {
-		f.summary = who + " are down; " + short(lead.Name) + " " + departureVerb(lead)
+		f.summary, cause = who+" are down", " "+short(lead.Name)+" "+departureVerb(lead)+"."
 	}
 	if x.belongsToJob() {
 		f.advice = "Check the logs of the workers that are down, and start them again. If one is gone for good, add " +
@@ -57,10 +59,11 @@ func serversDown(x *evaluation) {
 		f.advice = startAfterRestore
 	}
 	if lead.AbortReason != "" {
-		f.summary += ": " + lead.AbortReason
+		cause += " The reason: " + lead.AbortReason + "."
 		f.advice = "Fix the cause first: search the log of " + short(lead.Name) + " for \"ABORTING\". Then start " +
 			"the servers that are down."
 	}
+	f.detail = cause + f.detail
 	x.add(f)
 }
 
@@ -79,7 +82,7 @@ func lastMaster(x *evaluation) {
 	}
 	l := down[0]
 	f := finding{subject: l.Name, since: l.Left, znodes: []string{x.path("backup-masters")}}
-	f.summary = "No backup master is left: " + short(l.Name) + " " + departureVerb(l)
+	f.summary, f.detail = "No backup master is left", " "+short(l.Name)+" "+departureVerb(l)+"."
 	if !l.Failed() || !serverstate.Unplanned(l) && x.recent(l.Left, x.t.Recent) { // it may be restarting
 		f.severity = Info
 	}
@@ -149,10 +152,12 @@ func massExpiry(x *evaluation) {
 	if crashed { // a stall leaves connections open, or clients come back after it
 		what = "crashed"
 	}
-	who := domains.Describe(len(mass), "region servers")
+	who, which := count(len(mass), "region server", "region servers"), listSome(names)
 	if known := x.Snapshot.Departures.Rows; len(known) >= hbasemodel.MostDepartures &&
 		known[len(known)-1] == mass[len(mass)-1] {
-		who = "at least " + count(len(mass), "region server", "region servers")
+		who = "At least " + who
+	} else if len(domains) > 0 { // the shared domain is more useful than a few names
+		which = strings.TrimSuffix(domains.Describe(len(mass), "region servers"), ",")
 	}
 	if !slices.ContainsFunc(mass, func(d *hbasemodel.Leaver) bool { return !serverstate.Restored(d) }) {
 		f.summary = count(len(mass), "region server", "region servers") + " " + departureVerb(mass[0])
@@ -160,11 +165,9 @@ func massExpiry(x *evaluation) {
 		x.add(f)
 		return
 	}
-	f.summary = fmt.Sprintf("%s %s within %s of each other", textfmt.Capitalize(who), what,
-		textfmt.Duration(max(mass[0].Left.Sub(f.since), millis(1))))
-	if len(domains) == 0 { // otherwise the shared domain is more useful than a few names
-		f.summary += ": " + listSome(names)
-	}
+	f.summary = who + " " + what
+	f.detail = fmt.Sprintf(" Within %s, that happened to %s.",
+		textfmt.Duration(max(mass[0].Left.Sub(f.since), millis(1))), which)
 	switch suffered := x.describeOthers(mass); {
 	case crashed:
 		f.advice = checkKiller

@@ -85,7 +85,8 @@ func TestMassExpiryBlames(t *testing.T) {
 				p.changes[1000+i] = func(s *hbasemodel.Session) { s.SilenceMs = 80_000 }
 			}
 		}
-		const rack = "6 of the 10 region servers in 10.20.1.0/24 (hb-r1-*) lost their sessions"
+		const rack = "6 region servers lost their sessions. Within 1 ms, that happened to 6 of the 10 region servers " +
+			"in 10.20.1.0/24 (hb-r1-*)."
 		got := of(p.examine().Anomalies, "R5")
 		if len(got) != 1 || !strings.HasPrefix(got[0].Message, rack) || !strings.Contains(got[0].Message, c.says) ||
 			got[0].Advice != c.advice {
@@ -202,7 +203,7 @@ func TestOutageWithoutAnyMasterIsRememberedSo(t *testing.T) {
 		resolved()
 		q.Join(role, sourcetest.Master(3), 3)
 	}
-	if got, want := resolved(), "no master is running"; len(got) != 1 || !strings.Contains(got[0].Message, want) {
+	if got, want := resolved(), "No master is running"; len(got) != 1 || !strings.Contains(got[0].Message, want) {
 		t.Errorf("Cleared = %+v; want one problem with %q", got, want)
 	}
 }
@@ -220,7 +221,7 @@ func TestResolvedLossOfTheMajorityNamesWhoWasDown(t *testing.T) {
 	} {
 		cleared = append(cleared, e.Evaluate(&Input{Now: time.Now(), Members: m}).Cleared...)
 	}
-	if want := "The quorum has lost its majority: c is dead."; len(cleared) != 1 || cleared[0].Message != want {
+	if want := "The quorum has lost its majority. c is dead."; len(cleared) != 1 || cleared[0].Message != want {
 		t.Errorf("Cleared = %+v; want one problem, %q", cleared, want)
 	}
 }

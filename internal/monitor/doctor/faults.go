@@ -104,11 +104,12 @@ func describeFaults(group []hbasemodel.ServerFault) finding {
 		for _, fault := range group {
 			servers = append(servers, fault.Server.Address())
 		}
-		where, f.detail = count(len(group), "server", "servers"), " They are "+listSome(servers)+"."
+		where, f.detail = count(len(group), "server", "servers"), " The servers are "+listSome(servers)+"."
 	}
 	switch first.Kind {
 	case hbasemodel.ReadsFail:
-		f.summary = fmt.Sprintf("Reads of table %s fail with %s on %s", first.Table, first.Exception, where)
+		f.summary = "Reads of table " + first.Table + " fail"
+		f.detail = fmt.Sprintf(" They get %s on %s.", first.Exception, where) + f.detail
 		f.detail += " One such region is " + first.Region + "."
 	case hbasemodel.ScansBreak:
 		f.summary, f.severity = "Scans keep failing with ScannerResetException on "+where, Warning
@@ -118,8 +119,8 @@ func describeFaults(group []hbasemodel.ServerFault) finding {
 	case hbasemodel.TooBusy:
 		f.summary = "Writes are rejected with RegionTooBusyException on " + where
 	case hbasemodel.OverQuota:
-		f.summary = fmt.Sprintf("Table %s exceeds its space quota, so puts get SpaceLimitingException on %s",
-			first.Table, where)
+		f.summary = "Table " + first.Table + " exceeds its space quota"
+		f.detail = " Puts get SpaceLimitingException on " + where + "." + f.detail
 		f.advice = "Run `list_quota_snapshots` in the HBase shell. Raise the limit with `set_quota`, or free space."
 	case hbasemodel.ScansWait:
 		f.summary = "Scans wait for a handler on " + where

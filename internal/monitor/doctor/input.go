@@ -165,7 +165,8 @@ type finding struct {
 	// many subjects, and that the rule has already filtered them with evaluation.wants.
 	aliases []string
 	merged  bool
-	// summary is the first sentence, without its period. Each sentence of detail begins with a space.
+	// summary is the first sentence, without its period. It may become the headline, so it has few words, and leaves
+	// causes and lists to detail. Each sentence of detail begins with a space.
 	summary, detail string
 	// groupText replaces check.groupText if all findings of the rule have the same one.
 	groupText string

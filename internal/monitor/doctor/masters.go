@@ -168,6 +168,8 @@ func from(address string) string {
 	return " from " + address
 }
 
+const notShutDown = " HBase was not shut down."
+
 func noMaster(x *evaluation) {
 	if f, failed := x.failedStart(); failed {
 		x.add(f)
@@ -177,15 +179,14 @@ func noMaster(x *evaluation) {
 		return
 	}
 	f := finding{subject: x.path("master"), early: Critical, znodes: []string{x.path("master"), x.path("running")}}
+	f.summary, f.detail = "No master is active", notShutDown
 	switch n := len(m.Backups); {
 	case m.BackupsHidden:
-		f.summary = "HBase was not shut down, but no master is active"
 	case n == 0:
-		f.summary = "HBase was not shut down, but no master is running"
+		f.summary = "No master is running"
 		f.affected = 2 // the active master and its backup
 	default:
-		f.summary = fmt.Sprintf("No master is active, although %s",
-			count(n, "backup master is waiting", "backup masters are waiting"))
+		f.detail = " " + count(n, "backup master is waiting.", "backup masters are waiting.")
 	}
 	if terms := x.Snapshot.Terms.Rows; len(terms) > 0 {
 		last := terms[0]

@@ -282,18 +282,21 @@ func adviceFor(m *membership.Membership, member membership.Member) string {
 	return ""
 }
 
-// absentMembers returns a finding for each server that is down, or has stepped aside.
+// absentMembers returns a finding for each server that is down, or has stepped aside. Its detail is a single clause.
 func absentMembers(m *membership.Membership) (all []finding) {
 	for _, member := range m.Members {
 		if !member.Up {
-			all = append(all, finding{
-				subject: member.Name, summary: member.Name + " " + member.Problem, since: member.Since,
-				advice: adviceFor(m, member),
-			})
+			f := finding{subject: member.Name, since: member.Since, advice: adviceFor(m, member)}
+			f.summary, f.detail = "Member "+member.Name+" is out of service", member.Name+" "+member.Problem
+			if member.Condition.State == membership.Down {
+				f.summary = "Member " + member.Name + " is down"
+			}
+			all = append(all, f)
 		}
 	}
 	for _, e := range m.Etcd {
-		f := finding{subject: e.Endpoint, summary: "etcd at " + e.Endpoint + " " + e.Problem, advice: startEtcd}
+		f := finding{subject: e.Endpoint, advice: startEtcd}
+		f.summary, f.detail = "etcd at "+e.Endpoint+" is out of service", "etcd at "+e.Endpoint+" "+e.Problem
 		if e.Refuses {
 			f.advice = "Check that this member of etcd has a valid certificate, and trusts --etcd-cert."
 		}
@@ -313,12 +316,12 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 	lost := finding{subject: "quorum", affected: len(down)}
 	var parts []string
 	for _, f := range absentMembers(m) {
-		parts = append(parts, f.summary)
+		parts = append(parts, f.detail)
 		if f.since.After(lost.since) {
 			lost.since = f.since
 		}
 	}
-	lost.summary = "The quorum has lost its majority: " + strings.Join(parts, ", and ")
+	lost.summary, lost.detail = "The quorum has lost its majority", " "+strings.Join(parts, ", and ")+"."
 	with := func(c membership.Causes) string {
 		return strings.Join(namesOf(m, func(o membership.Member) bool { return o.Condition.Has(c) }), " and ")
 	}
@@ -329,7 +332,7 @@ func majorityLost(m *membership.Membership, _ time.Time) []finding {
 		lost.advice = "Repair the disks that hang, on " + stalled + ", and start any member that is missing. " +
 			lastResort
 	case len(m.EtcdUnlisted) > 0: // those may well have a majority
-		lost.summary, lost.advice = "No endpoint of etcd works: "+strings.Join(parts, ", and "), listEtcd
+		lost.summary, lost.advice = "No endpoint of etcd works", listEtcd
 	case len(m.Etcd) > 0:
 		lost.advice = startEtcd
 	}
@@ -351,16 +354,21 @@ func memberDown(m *membership.Membership, _ time.Time) []finding {
 		return nil
 	}
 	all := absentMembers(m)
+	for i := range all {
+		all[i].detail = " " + all[i].detail + "."
+	}
 	for _, member := range m.Members {
 		if member.CutFrom != "" {
 			all = append(all, finding{
-				subject: member.Name, summary: member.Name + " cannot reach " + member.CutFrom,
+				subject: member.Name, summary: "Member " + member.Name + " cannot reach " + member.CutFrom,
 				advice: "Repair the network between the two. Restart no member until then.",
 			})
 		}
 	}
 	for i := range all {
-		all[i].summary = "Member " + all[i].summary
+		if m.Present() < len(m.Members) {
+			all[i].detail += fmt.Sprintf(" That leaves %d of %d members.", m.Present(), len(m.Members))
+		}
 		if m.Survives == 0 {
 			all[i].detail += " The quorum survives no further failure."
 		}

@@ -12,14 +12,20 @@ import (
 func TestMemberRulesReportOneBadMember(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	down := membership.Member{Name: "c", Problem: "refuses connections"}
+	down.Condition.State = membership.Down
+	slow := membership.Member{Name: "c", Problem: "has stepped aside"}
+	slow.Condition.State = membership.Slow
 	for _, c := range []struct {
 		third    membership.Member
 		survives int
 		want     string
 	}{
 		{membership.Member{Name: "c", Up: true, DiskFree: 1 << 31, CertificateEnds: now.AddDate(1, 0, 0)}, 1, ""},
-		{down, -1, "Q1 critical The quorum has lost its majority: c refuses connections."},
-		{down, 0, "Q2 warning Member c refuses connections. The quorum survives no further failure."},
+		{down, -1, "Q1 critical The quorum has lost its majority. c refuses connections."},
+		{down, 0, "Q2 warning Member c is down. c refuses connections. That leaves 2 of 3 members. " +
+			"The quorum survives no further failure."},
+		{slow, 1, "Q2 warning Member c is out of service. c has stepped aside. That leaves 2 of 3 members."},
+		{membership.Member{Name: "c", Up: true, CutFrom: "a"}, 1, "Q2 warning Member c cannot reach a."},
 		{
 			membership.Member{Name: "c", Up: true, Settings: map[string]string{"guard": "false", "new": "1"}}, 1,
 			`Q3 warning --guard differs: "true" on a, "false" on c.`,

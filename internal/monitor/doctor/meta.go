@@ -126,7 +126,8 @@ func metaOnDead(x *evaluation) {
 			continue
 		}
 		f := finding{subject: m.Origin.Path, early: earlySeverity(m), znodes: []string{m.Origin.Path, x.path("rs")}}
-		f.summary = fmt.Sprintf("%s is %s on %s, which is down", replica(m), m.State, m.Server)
+		f.summary = replica(m) + " is on a dead server"
+		f.detail = fmt.Sprintf(" It is %s on %s, which is down.", m.State, m.Server)
 		for _, r := range x.Snapshot.RegionServers.Rows {
 			if r.Server.SameAddress(m.Server) {
 				f.detail += fmt.Sprintf(" A later process runs at that address: %s.", r.Name)
@@ -164,7 +165,7 @@ func metaNotOpen(x *evaluation) {
 		return
 	}
 	f := finding{subject: x.path("meta-region-server"), znodes: []string{x.path("meta-region-server")}}
-	f.summary = fmt.Sprintf("hbase:meta has no location, although %s is the active master", a.Server.Address())
+	f.summary, f.detail = "hbase:meta has no location", " The active master is "+a.Server.Address()+"."
 	switch {
 	case wasReady(a.Readiness) || x.metaDeleted():
 		f.early, f.advice = Warning, rewriteMeta

@@ -114,12 +114,13 @@ func (x *evaluation) title(s payload.ServerName) (title, znode string) {
 	return "Region server " + s.Address(), x.servers[s].Origin.Path
 }
 
-// failureFinding returns the finding for a failure. format takes the server's title and the failure's detail.
-func (x *evaluation) failureFinding(f hbasemodel.ProbeFailure, format string) finding {
+// failureFinding returns the finding for a failure. state follows the server's title, and lead goes before the
+// failure's detail.
+func (x *evaluation) failureFinding(f hbasemodel.ProbeFailure, state, lead string) finding {
 	title, znode := x.title(f.Server)
 	return finding{
 		subject: f.Server.String(), since: f.Since, znodes: []string{znode},
-		summary: fmt.Sprintf(format, title, f.Detail),
+		summary: title + " " + state, detail: " " + lead + " " + f.Detail + ".",
 	}
 }
 
@@ -127,7 +128,7 @@ func silentServers(x *evaluation) {
 	silent, meta := x.failures(hbasemodel.FailureSilent), serverstate.Meta(x.Snapshot)
 	advice := x.adviceIfSeveralHang()
 	for _, f := range silent {
-		found := x.failureFinding(f, "%s holds its session, but %s")
+		found := x.failureFinding(f, "does not answer", "It holds its session, but")
 		found.advice = advice
 		switch r, active := x.servers[f.Server], x.Snapshot.Masters.Active; {
 		case meta != nil && meta.Server == f.Server:
@@ -168,14 +169,14 @@ func (x *evaluation) whyNotCalled() string {
 func closedPorts(x *evaluation) {
 	for _, f := range x.failures(hbasemodel.FailureUnreachable) {
 		if !isLoopback(f.Server.Host) || !x.spansMachines() { // otherwise C4 reports the cause
-			x.add(x.failureFinding(f, "%s accepts no connection: %s"))
+			x.add(x.failureFinding(f, "accepts no connection", "The reason:"))
 		}
 	}
 }
 
 func unresolvedNames(x *evaluation) {
 	for _, f := range x.failures(hbasemodel.FailureUnresolved) {
-		x.add(x.failureFinding(f, "%s has a name that does not resolve on hquorum's machine: %s"))
+		x.add(x.failureFinding(f, "has an unknown name", "It does not resolve on hquorum's machine:"))
 	}
 }
 
@@ -275,8 +276,8 @@ func hungWrites(x *evaluation) {
 	case 1:
 		f.summary, f.advice = "Writes hang on "+servers[0], x.adviceIfSeveralHang()
 	default:
-		f.summary = fmt.Sprintf("Writes hang on %d region servers at once, which points to HDFS", len(servers))
-		f.detail = " They are " + listSome(servers) + "."
+		f.summary = fmt.Sprintf("Writes hang on %d region servers", len(servers))
+		f.detail = " That points to HDFS. They are " + listSome(servers) + "."
 		f.advice = checkHDFS
 	}
 	x.add(f)

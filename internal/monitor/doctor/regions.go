@@ -258,7 +258,8 @@ func stuckProcedures(x *evaluation) {
 			f := finding{
 				subject: fmt.Sprint("procedure ", p.ID), since: p.Since, advice: waitAdvice(&p),
 				aliases: []string{p.Table, p.Server.String()},
-				summary: fmt.Sprintf("The master has not finished %s", p),
+				summary: fmt.Sprintf("%s %d is stuck", p.Class, p.ID),
+				detail:  fmt.Sprintf(" The master has not finished %s.", p),
 			}
 			if step.Region != "" {
 				x.blameSettings(&f, step.Table)

@@ -80,8 +80,8 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
 			When: fillIn("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
-				"most. It is critical at once if the server has lost its connection, and its port accepts none.",
-				t.NearExpiry),
+				"most, unless a region server or the active master is known to be paused. It is critical at once if "+
+				"the server has lost its connection, and its port accepts none.", t.NearExpiry),
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. A server that " +
 				"does not is dead, paused or cut off. HBase replaces it only when its session has ended, and a " +
 				"server that still runs then aborts.",
@@ -345,24 +345,30 @@ func nearExpiry(x *evaluation) {
 			continue
 		}
 		f := finding{subject: s.ID.String(), since: last, znodes: capPaths(s.Ephemerals)}
-		if !near {
+		if clientsWait := s.Paused && s.Role != hbasemodel.RoleBackupMaster; !near && !clientsWait {
 			f.severity = Info
 		}
 		who := "A " + string(s.Role)
 		if len(s.Servers) > 0 {
 			f.subject, who = s.Servers[0], titles[s.Role]+short(s.Servers[0])
 		}
+		f.summary, f.detail = who+" is silent", " It"
 		if s.Paused {
-			who += " is paused: its machine answers, but the process"
+			f.summary, f.detail = who+" is paused", " Its machine answers, but the process"
 		}
-		f.summary = fmt.Sprintf("%s has been silent for %s, and its session timeout is %s",
-			who, textfmt.Duration(silent), textfmt.Duration(timeout))
+		f.detail += fmt.Sprintf(" has been silent for %s, and its session timeout is %s.",
+			ongoing(silent), textfmt.Duration(timeout))
 		if s.Told() && !s.Connected {
 			f.detail += " It has no connection."
 		}
 		if dead {
 			presumeDead(&f, s)
 		}
+		if meta := serverstate.Meta(x.Snapshot); meta != nil && slices.Contains(s.Servers, meta.Server.String()) {
+			f.detail += " It carries hbase:meta."
+		}
+		f.detail += " The time counts from its last heartbeat, after which it may have worked for up to " +
+			ongoing(timeout/3) + "."
 		if x.belongsToJob() {
 			f.advice = "Check the job's process, its machine and its network. " + expireSession
 		}
@@ -393,8 +399,8 @@ func unreachableMachines(x *evaluation) {
 			continue
 		}
 		f := finding{subject: s.Servers[0], since: s.MachineLost, znodes: capPaths(s.Ephemerals)}
-		f.summary = fmt.Sprintf("The machine of %s does not answer: no member has reached it for %s",
-			short(f.subject), textfmt.Duration(max(x.PolledAt.Sub(s.MachineLost), 0)))
+		f.summary = "The machine of " + short(f.subject) + " does not answer"
+		f.detail = " No member has reached it for " + ongoing(max(x.PolledAt.Sub(s.MachineLost), 0)) + "."
 		if s.Spared != "" {
 			f.detail += fmt.Sprintf(" hquorum waits for the session timeout of %s, because %s.",
 				textfmt.Duration(millis(s.TimeoutMs)), s.Spared)
@@ -430,12 +436,13 @@ func noServers(x *evaluation) {
 		return
 	}
 	f := finding{subject: x.path("rs"), early: Warning, znodes: []string{x.path("rs"), x.path("running")}}
-	f.summary, f.advice = "HBase was not shut down, but no region server is running", restartServers
+	f.summary, f.detail, f.advice = "No region server is running", notShutDown, restartServers
 	switch last, meta := x.lastServer(), serverstate.Meta(x.Snapshot); {
 	case last != nil && last.Left.After(c.UpSince):
-		f.since, f.detail = last.Left, departed(last)
+		f.since, f.detail = last.Left, f.detail+departed(last)
 	case meta == nil || meta.Origin.Mtime.Before(c.UpSince):
-		f.since, f.summary, f.advice = c.UpSince, "HBase has been started, but no region server has joined", ""
+		f.summary, f.detail = "No region server has joined", " HBase has been started."
+		f.since, f.advice = c.UpSince, ""
 	}
 	if m := x.misdirectedClient(cmp.Or(f.since, x.Now)); m != nil {
 		f.detail += fmt.Sprintf(" A client at %s has looked for %s, as a region server with that parent would.",

@@ -125,7 +125,8 @@ func (b *backlog) String() string {
 
 // addBacklogs groups the queues by the subject that pick returns, and adds a finding for each group.
 func (x *evaluation) addBacklogs(
-	pick func(*hbasemodel.Queue) (subject string, ok bool), message func(subject string, b *backlog) string,
+	pick func(*hbasemodel.Queue) (subject string, ok bool),
+	message func(subject string, b *backlog) (summary, detail string),
 ) {
 	all := map[string]*backlog{}
 	for _, q := range x.Snapshot.Replication.Queues.Rows {
@@ -145,8 +146,10 @@ func (x *evaluation) addBacklogs(
 	}
 	for _, subject := range slices.Sorted(maps.Keys(all)) {
 		b := all[subject]
-		text := message(subject, b)
-		x.add(finding{subject: subject, merged: true, summary: text, since: b.since, znodes: b.znodes})
+		f := finding{subject: subject, merged: true, znodes: b.znodes}
+		f.summary, f.detail = message(subject, b)
+		f.since = b.since
+		x.add(f)
 	}
 }
 
@@ -160,7 +163,7 @@ func peerIf(picked bool, q *hbasemodel.Queue) (subject string, ok bool) {
 
 func unclaimed(x *evaluation) {
 	pick := func(q *hbasemodel.Queue) (string, bool) { return q.Owner, !q.OwnerLives && !x.version3() }
-	x.addBacklogs(pick, func(owner string, b *backlog) string {
+	x.addBacklogs(pick, func(owner string, b *backlog) (summary, detail string) {
 		at := slices.IndexFunc(x.Snapshot.Departures.Rows, func(d *hbasemodel.Leaver) bool {
 			return d.Name == owner && d.Role == hbasemodel.RoleRegionServer
 		})
@@ -174,7 +177,7 @@ func unclaimed(x *evaluation) {
 		if b.claimedBy != "" {
 			text += fmt.Sprintf("; %s holds the lock for claiming them", b.claimedBy)
 		}
-		return text
+		return "Replication queues are unclaimed", " " + text + "."
 	})
 }
 
@@ -183,12 +186,12 @@ func orphans(x *evaluation) {
 		x.skip("", "HBase may keep its peers in files, and no master has listed them")
 	}
 	pick := func(q *hbasemodel.Queue) (string, bool) { return peerIf(q.Orphan && !x.version3(), q) }
-	x.addBacklogs(pick, func(peer string, b *backlog) string {
+	x.addBacklogs(pick, func(peer string, b *backlog) (summary, detail string) {
 		wait := "wait"
 		if b.queues == 1 {
 			wait = "waits"
 		}
-		return fmt.Sprintf("%s %s for %s, which does not exist", b, wait, peer)
+		return fmt.Sprintf("%s %s for %s, which does not exist", b, wait, peer), ""
 	})
 }
 
@@ -210,9 +213,9 @@ func stalled(x *evaluation) {
 	still := func(q *hbasemodel.Queue) (string, bool) {
 		return peerIf(q.Closed > 0 && q.OwnerLives && unmeasured[q.Peer] && x.isStalled(q), q)
 	}
-	x.addBacklogs(still, func(peer string, b *backlog) string {
-		return fmt.Sprintf("Nothing is being shipped to %s from %s, the oldest closed over %s ago", peer, b,
-			textfmt.Duration(x.t.StalePosition))
+	x.addBacklogs(still, func(peer string, b *backlog) (summary, detail string) {
+		return "Nothing is being shipped to " + peer,
+			fmt.Sprintf(" That affects %s, the oldest closed over %s ago.", b, textfmt.Duration(x.t.StalePosition))
 	})
 }
 
@@ -227,7 +230,7 @@ func (x *evaluation) behind(peer *hbasemodel.Peer, p hbasemodel.PeerStatus) find
 		f.znodes = append(f.znodes, sink.Parent)
 	}
 	if sink.Here {
-		f.summary += ", because its cluster " + sink.Parent + " is down"
+		f.detail = " Its cluster " + sink.Parent + " is down."
 		f.advice = "Bring that cluster back, and the peer catches up by itself. `hquorum status --cluster " +
 			textfmt.ShellQuote(sink.Parent) + "` says what is wrong there." + keepPeer
 		if sink.Reported {
@@ -235,8 +238,7 @@ func (x *evaluation) behind(peer *hbasemodel.Peer, p hbasemodel.PeerStatus) find
 		}
 		return f
 	}
-	f.summary += ", and is not catching up"
-	f.detail = " The queue at " + short(p.Server) + " is furthest behind."
+	f.detail = " It is not catching up. The queue at " + short(p.Server) + " is furthest behind."
 	if down {
 		f.detail += " The peer may be this quorum's cluster " + sink.Parent + ", which is down."
 	}
@@ -322,8 +324,8 @@ func (x *evaluation) version3() bool {
 func leftBehind(x *evaluation) {
 	subject := x.path("replication/rs")
 	all := func(q *hbasemodel.Queue) (string, bool) { return subject, x.version3() && q.Backlog == nil }
-	x.addBacklogs(all, func(path string, b *backlog) string {
-		return fmt.Sprintf("HBase 3 runs, and %s still holds %s", path, b)
+	x.addBacklogs(all, func(path string, b *backlog) (summary, detail string) {
+		return fmt.Sprintf("HBase 3 runs, and %s still holds %s", path, b), ""
 	})
 }
 

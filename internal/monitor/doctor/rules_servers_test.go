@@ -23,7 +23,7 @@ var masterCases = []ruleCase{
 	{
 		rule: "M2", how: "it expires, and the backup does not take over",
 		cause:   func(p *cluster) { p.leave("master", hbasemodel.CauseExpired, 0) },
-		subject: "/hbase/master", says: []string{"although 1 backup master is waiting", active.Address()},
+		subject: "/hbase/master", says: []string{"active. 1 backup master is waiting", active.Address()},
 		cure: func(p *cluster) { p.join("master", backup, backupSession) },
 	},
 	{
@@ -164,7 +164,7 @@ var serverCases = []ruleCase{
 				p.wait(2 * time.Second)
 			}
 		},
-		subject: "/hbase/rs", says: []string{"3 region servers lost their sessions within 4 s", "kept their sessions"},
+		subject: "/hbase/rs", says: []string{"3 region servers lost their sessions. Within 4 s", "kept their sessions"},
 		cure: func(p *cluster) { p.wait(10 * time.Minute) },
 	},
 	{
@@ -214,7 +214,7 @@ var serverCases = []ruleCase{
 			}
 		},
 		subject: rs[1].String(),
-		says:    []string{"is paused: its machine answers, but the process has been silent for 70 s"},
+		says:    []string{"is paused. Its machine answers, but the process has been silent for 70 s"},
 		cure:    func(p *cluster) { delete(p.changes, 2) },
 	},
 	{
@@ -227,7 +227,7 @@ var serverCases = []ruleCase{
 		},
 		subject: rs[1].String(),
 		says: []string{
-			"does not answer: no member has reached it for 70 s", "timeout of 90 s, because of this.",
+			"does not answer. No member has reached it for 70 s", "timeout of 90 s, because of this.",
 			"run `hquorum expire " + rs[1].Host + "`.",
 		},
 		cure: func(p *cluster) { delete(p.changes, 2) },

@@ -344,13 +344,14 @@ var probedCases = []ruleCase{
 			}
 		}),
 		severity: Critical, subject: "regions in transition",
-		says: []string{"1 region has", "a of hbase:acl (OPENING)."},
+		says: []string{"1 region is stuck", "a of hbase:acl (OPENING)."},
 		cure: answersWell,
 	},
 	{
 		rule: "C1", how: "a region server", cause: fails(rs[1], hbasemodel.FailureSilent),
-		subject: rs[1].String(), says: []string{"Region server 10.0.0.2:16020 holds its session, but how."},
-		cure: func(p *cluster) { p.vanish("rs/" + rs[1].String()) },
+		subject: rs[1].String(),
+		says:    []string{"Region server 10.0.0.2:16020 does not answer. It holds its session, but how."},
+		cure:    func(p *cluster) { p.vanish("rs/" + rs[1].String()) },
 	},
 	{
 		rule: "C1", how: "a backup master", cause: fails(backup, hbasemodel.FailureSilent),

@@ -74,11 +74,14 @@ func endsAfter(d time.Duration) string {
 // capPaths returns at most the first 20 paths.
 func capPaths(paths []string) []string { return paths[:min(len(paths), 20)] }
 
-// ongoing formats how long a condition has lasted so far. Above two minutes it shows whole minutes, because each change
-// of a message notifies all subscribers.
+// ongoing formats how long a condition has lasted so far. It shows whole seconds, and above two minutes whole minutes,
+// because each change of a message notifies all subscribers.
 func ongoing(d time.Duration) string {
-	if d > 2*time.Minute {
+	switch {
+	case d > 2*time.Minute:
 		d = d.Truncate(time.Minute)
+	case d > time.Second:
+		d = d.Truncate(time.Second)
 	}
 	return textfmt.Duration(d)
 }

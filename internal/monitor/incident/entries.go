@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -223,7 +224,9 @@ func EntryOf(h *apitypes.DescribedEvent) apitypes.Entry {
 	default:
 		e.Text += " (resolved after " + length + ")"
 	}
-	if note != "" {
+	if h.Kind == hbasemodel.ZnodeChanged && h.New != "" {
+		e.Details = []string{fmt.Sprintf("before: %.300s", h.Old), fmt.Sprintf("after: %.300s", h.New)}
+	} else if note != "" {
 		e.Details = append(e.Details, note)
 	}
 	if !h.Heard.IsZero() && !h.Crashed {

@@ -245,6 +245,19 @@ func (e event) touches(finding event) bool {
 	})
 }
 
+// sharesZnode reports whether the event, or one of its steps, is about a znode that a finding names, or one above or
+// below it.
+func (e event) sharesZnode(finding event) bool {
+	if e.row == nil {
+		shares := func(step event) bool { return step.sharesZnode(finding) }
+		return slices.ContainsFunc(e.start, shares) || slices.ContainsFunc(e.restart, shares)
+	}
+	own := e.row.Origin.Path + "/"
+	return own != "/" && slices.ContainsFunc(finding.finding().Znodes, func(znode string) bool {
+		return strings.HasPrefix(znode+"/", own) || strings.HasPrefix(own, znode+"/")
+	})
+}
+
 // gap is a service that was unavailable to clients for a while.
 type gap string
 

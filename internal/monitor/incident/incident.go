@@ -69,6 +69,8 @@ type Change struct {
 	Zxid              int64
 	Kind              hbasemodel.ChangeKind
 	Path, By, Meaning string
+	// ACL has the old and the new ACL, if that has changed.
+	ACL apitypes.Field
 }
 
 // EventLog has the fields of an apitypes.Incident that BuildEventLog derives.

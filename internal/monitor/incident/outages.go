@@ -205,11 +205,12 @@ func (o *outage) findPreludeAndCure(events []event) {
 	likelier := func(e event, than *event) bool {
 		return o.likelihood(e) > 0 && o.concerns(e) && (than == nil || o.likelihood(e) >= o.likelihood(*than))
 	}
+	curable := !o.unseen() && !o.isPause()
 	for n, e := range events {
 		if !e.recovery() && within(o.from, e.from, e.until.Add(maxEffectDelay)) && likelier(e, o.prelude) {
 			o.prelude = &events[n]
 		}
-		if o.endsWith(e) && !o.unseen() && likelier(e, o.cure) {
+		if o.endsWith(e) && curable && likelier(e, o.cure) {
 			o.cure = &events[n]
 		}
 	}
@@ -220,12 +221,19 @@ func (o *outage) likelihood(e event) int {
 	switch first := o.events[0]; {
 	case o.severity == doctor.Warning && e.touches(first):
 		return 3
+	case first.harmless() && !e.sharesZnode(first):
+		return 0
 	case e.recovery():
 		return 2
-	case e.change() && (!first.harmless() || !e.is(hbasemodel.TableState)):
+	case e.change():
 		return 1
 	}
 	return 0
+}
+
+// isPause reports whether the outage is a silence after which the server went on by itself.
+func (o *outage) isPause() bool {
+	return o.cause().rule() == "R6" && !slices.ContainsFunc(o.events, func(e event) bool { return e.left != nil })
 }
 
 // cause returns a departure that has a reason, or else the first failure that nothing explains.

@@ -153,7 +153,7 @@ func TestMemberAndServerFailSeparately(t *testing.T) {
 		{Time: minute(10).Add(-time.Second), Kind: membership.MemberDown, Member: "n0"},
 		{Time: minute(12).Add(-time.Second), Kind: membership.MemberUp, Member: "n0", LastedMs: 120_000},
 	}
-	wantOutages(t, f, "n0 was out of service for 2 min.|probably “Quorum member n0 came back",
+	wantOutages(t, f, "n0 was out of service for 2 min. []|Quorum member n0 came back",
 		"was down for 3 min.|probably “Region server restarted")
 
 	// Without a majority, the quorum can be the cause.
@@ -230,11 +230,19 @@ func TestOverviewHasUnreadableRows(t *testing.T) {
 	covered := serverLeft(t, 0, crashAt(10))
 	covered.Problems = []Problem{problem("M2", doctor.Critical, 10, 12)}
 	stop := hbasemodel.Departure{Cause: hbasemodel.CauseClosed, Left: minute(10)}
+	expired := hbasemodel.Departure{Cause: hbasemodel.CauseExpired, Left: minute(10)}
+	moved, unrelated := serverLeft(t, 0, crashAt(10)), serverLeft(t, 1, crashAt(10))
+	moved.Events = append(moved.Events, hbasemodel.Event{Time: minute(29), Kind: hbasemodel.MetaOpening}, metaMoved(30))
+	unrelated.Problems = []Problem{problem("M2", doctor.Critical, 30, 32)}
+	name := func(n int) string { return "Region server " + sourcetest.Server(n).Address() }
 	for want, f := range map[string]*Facts{
-		"hbase:meta was unavailable for 2 min; 1 warning; not": serverLeft(t, 0, crashAt(10)),
-		"1 outage, 2 min in all; not":                          covered,
-		"1 region server failed; 1 warning; not":               serverLeft(t, 1, crashAt(10)),
-		"No outage on record; not":                             serverLeft(t, 1, stop),
+		name(0) + " crashed; hbase:meta was unavailable for 2 min; 1 warning; not": serverLeft(t, 0, crashAt(10)),
+		name(0) + " crashed; hbase:meta was unavailable for 2 min and 60 s; 1":     moved,
+		"1 outage, 2 min in all; region server":                                    unrelated,
+		name(1) + " failed; 1 warning; not":                                        serverLeft(t, 1, expired),
+		"1 outage, 2 min in all; not":                                              covered,
+		name(1) + " crashed; 1 warning; not":                                       serverLeft(t, 1, crashAt(10)),
+		"No outage on record; not":                                                 serverLeft(t, 1, stop),
 	} {
 		if got := BuildEventLog(f).Overview; !strings.HasPrefix(got, want) {
 			t.Errorf("got %q; want it to begin with %q", got, want)
@@ -271,5 +279,39 @@ func TestWarningAboutAZnodeNamesItsChanges(t *testing.T) {
 		if got := BuildEventLog(f).Outages[0].Details[1:]; !slices.Equal(got, want) {
 			t.Errorf("a warning about %s: got %q; want %q", znode, got, want)
 		}
+	}
+}
+
+func metaMoved(at int) hbasemodel.Event {
+	return hbasemodel.Event{
+		Time: minute(at), Kind: hbasemodel.MetaMoved, Old: sourcetest.Server(1).String(),
+		New: sourcetest.Server(2).String(), Origin: hbasemodel.Origin{Path: "/hbase/meta-region-server"},
+	}
+}
+
+func TestCureHasToDoWithTheProblem(t *testing.T) {
+	for finding, want := range map[string]string{
+		"Z1 /other/hbaseid":            "cure: not recorded",
+		"R6 /hbase/rs/a":               "cure: not recorded",
+		"T3 /hbase/meta-region-server": "cure: probably “hbase:meta opened",
+		"A5 /hbase/table":              "cure: probably “hbase:meta opened",
+	} {
+		rule, znode, _ := strings.Cut(finding, " ")
+		f, p := quietFacts(t), problem(rule, doctor.Warning, 10, 20)
+		p.Znodes = []string{znode}
+		f.Problems, f.Events = []Problem{p}, []hbasemodel.Event{metaMoved(20)}
+		wantOutages(t, f, want)
+	}
+}
+
+func TestChangeOfAnACLHasALineForEachSide(t *testing.T) {
+	f, acl := quietFacts(t), apitypes.Field{Old: "world:anyone cdrwa", New: "world:anyone r, sasl:hbase cdrwa"}
+	f.ForeignChanges = []Change{
+		{Time: minute(9), Kind: hbasemodel.ACLSet, Path: "/hbase/rs", By: "0x7", Meaning: "acl: both", ACL: acl},
+	}
+	want := []string{"before: " + acl.Old, "after: " + acl.New, "by 0x7"}
+	got := BuildEventLog(f).Unusual[0]
+	if got.Text != "Znode ACL changed: /hbase/rs" || !slices.Equal(got.Details, want) {
+		t.Errorf("got %q, %q; want the znode alone, and then %q", got.Text, got.Details, want)
 	}
 }

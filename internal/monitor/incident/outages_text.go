@@ -249,12 +249,20 @@ func addresses(departures []event) []string {
 	return distinct(departures, func(e event) string { return address(e.left) })
 }
 
+// endsAbsence reports whether the event is nothing but the return of the member whose failure down is.
+func (e event) endsAbsence(down event) bool {
+	return e.member != nil && e.member.Kind == membership.MemberUp && !e.member.Replaced &&
+		down.member != nil && down.member.Kind == membership.MemberDown && down.member.Member == e.member.Member
+}
+
 func (f *Facts) describeCure(o *outage) []string {
 	switch {
 	case o.unseen():
 		return []string{"cure: not known, because this server did not see the end"}
 	case o.cure == nil:
 		return []string{"cure: not recorded by the quorum"}
+	case o.cure.endsAbsence(o.effect()):
+		return nil // the heading says that, with the same length
 	}
 	cure := f.entry(o.group(*o.cure)...)
 	return append([]string{"cure: probably “" + cure.Text + "”"}, cure.Details...)

@@ -28,19 +28,18 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	}
 	var parts []string
 	absence, alone := f.ownAbsence()
-	unread := f.describeUnavailable(events, critical)
+	failed, unread := f.describeFailed(outages), f.describeUnavailable(events, critical)
 	switch {
 	case len(critical) > 0:
 		length := atLeast + textfmt.Duration(f.total(critical))
 		parts = append(parts, count(len(critical), "outage", "outages")+", "+length+" in all")
-	case alone && unread == "":
+	case alone && failed+unread == "":
 		parts = append(parts, "no outage on record")
 	}
-	if unread != "" {
-		parts = append(parts, unread)
-	}
-	if absence != "" {
-		parts = append(parts, absence)
+	for _, part := range []string{failed, unread, absence} {
+		if part != "" {
+			parts = append(parts, part)
+		}
 	}
 	if warnings := len(outages) - len(critical); warnings > 0 {
 		parts = append(parts, count(warnings, "warning", "warnings"))
@@ -52,29 +51,43 @@ func (f *Facts) overview(outages []*outage, events []event) string {
 	return strings.Join(parts, "; ")
 }
 
-// describeUnavailable describes what kept clients from their rows outside the critical periods, or returns "". Nobody
-// records when the regions of a failed server opened again.
+// describeFailed names the region servers that failed outside the critical outages, or returns "". Nobody records when
+// their regions opened again.
+func (f *Facts) describeFailed(outages []*outage) string {
+	var failed []*hbasemodel.Leaver
+	for _, o := range outages {
+		for _, e := range o.events {
+			l := e.left
+			if o.severity != doctor.Critical && l != nil && l.Role == hbasemodel.RoleRegionServer && l.Failed() &&
+				!l.Drained {
+				failed = append(failed, l)
+			}
+		}
+	}
+	if len(failed) == 0 {
+		return ""
+	}
+	slices.Reverse(failed)
+	verb := " crashed"
+	if slices.ContainsFunc(failed, func(l *hbasemodel.Leaver) bool { return !event{left: l}.killed() }) {
+		verb = " failed"
+	}
+	return who(f.Snapshot, failed, f.Sessions) + verb
+}
+
+// describeUnavailable describes the gaps of hbase:meta, each with the length that its entry has. It returns "" if the
+// critical periods cover them.
 func (f *Facts) describeUnavailable(events []event, critical []apitypes.Period) string {
-	var gaps []apitypes.Period
-	failed := map[string]bool{}
-	for _, e := range events {
-		if e.gap == noMeta {
-			gaps = append(gaps, apitypes.Period{From: e.from, Until: e.until})
-		}
-		if l := e.left; l != nil && l.Role == hbasemodel.RoleRegionServer && l.Failed() && !l.Drained {
-			failed[address(l)] = true
-		}
+	gaps, _ := split(events, func(e event) bool { return e.gap == noMeta })
+	both := slices.Clone(critical)
+	for _, e := range gaps {
+		both = append(both, apitypes.Period{From: e.from, Until: e.until})
 	}
-	both := slices.SortedFunc(slices.Values(slices.Concat(gaps, critical)), func(a, b apitypes.Period) int {
-		return a.From.Compare(b.From)
-	})
-	switch {
-	case f.total(both)-f.total(critical) >= time.Second:
-		return string(noMeta) + " for " + textfmt.Duration(f.total(gaps))
-	case len(critical) == 0 && len(failed) > 0:
-		return count(len(failed), "region server", "region servers") + " failed"
+	slices.SortFunc(both, func(a, b apitypes.Period) int { return a.From.Compare(b.From) })
+	if f.total(both)-f.total(critical) < time.Second {
+		return ""
 	}
-	return ""
+	return string(noMeta) + f.lengths(gaps)
 }
 
 // total returns how much of the incident some periods cover. They are in the order of their starts, and may overlap.

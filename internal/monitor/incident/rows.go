@@ -95,6 +95,7 @@ func foreignChangeRows(changes []Change) (rows []apitypes.DescribedEvent) {
 			Origin: hbasemodel.Origin{Path: top.Path},
 		})
 		h.Words, h.By = "Znode "+changeWords[top.Kind], top.By
+		h.Old, h.New = top.ACL.Old, top.ACL.New
 		if top.Kind == hbasemodel.ZnodeCreated { // such as the parents, by a server that has not registered yet
 			h.Tone = apitypes.Plain
 		}

@@ -16,7 +16,7 @@ var errLostBlock = &hbaserpc.RemoteError{
 	Trace: "Could not seek to secret-row\n\tat x\nCaused by: org.RemoteException(org.BlockMissingException): blk_1",
 }
 
-const lostBlocks = "critical: Reads of table orders fail with IOException on rs1:1"
+const lostBlocks = "critical: Reads of table orders fail. They get IOException on rs1:1"
 
 // raise makes counters of rs1 grow.
 func (w *world) raise(names ...string) {
@@ -66,7 +66,7 @@ func TestFaultsAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 				TableName: &pb.TableName{Namespace: []byte("default"), Qualifier: []byte("orders")},
 				Snapshot:  &pb.SpaceQuotas_Snapshot{QuotaStatus: &pb.SpaceQuotas_Status{InViolation: new(true)}},
 			}}
-		}, "warning: Table orders exceeds its space quota, so puts get SpaceLimitingException on rs1:1"},
+		}, "warning: Table orders exceeds its space quota. Puts get SpaceLimitingException on rs1:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -41,7 +41,7 @@ func TestOutagesAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 	}{
 		"safe mode": {
 			func(w *world) { w.answers["m"] = exception(hbaserpc.ServerNotRunning) },
-			[]string{"A1 The master m:1 is active, but not running yet", "safemode"},
+			[]string{"A1 The active master m:1 is not running yet", "safemode"},
 		},
 		"every call is put on hold": {
 			func(w *world) { w.answers["m"] = exception(hbaserpc.PleaseHold) }, []string{"A1", "still initializing."},
@@ -55,7 +55,8 @@ func TestOutagesAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 		},
 		"a region on a dead server": {
 			func(w *world) { w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "OPEN"}} },
-			[]string{"A3 1 region is recorded on the dead server gone,1,1", "scheduleRecoveries gone,1,1"},
+			[]string{"A3 1 region is recorded on a dead server. hbase:meta names gone,1,1",
+				"scheduleRecoveries gone,1,1"},
 		},
 		"a closing region on a dead server": {
 			func(w *world) { w.regions = []fakehbase.Region{{Table: orders, Server: dead, State: "CLOSING"}} },
@@ -74,7 +75,7 @@ func TestOutagesAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 					Stamp: time.Now().Add(-time.Minute).UnixMilli(),
 				}}
 			},
-			[]string{"A2 1 region has been in transition", "of orders (OPENING)"},
+			[]string{"A2 1 region is stuck in transition", "of orders (OPENING)"},
 		},
 		"the master misses a server": {
 			func(w *world) { w.status.Servers = w.servers[:2] }, []string{"A4 rs2:1 has a znode"},
@@ -85,7 +86,7 @@ func TestOutagesAreFoundWithinAMinuteAndEndWithTheirCause(t *testing.T) {
 		},
 		"a region server hangs": {
 			func(w *world) { w.answers["rs0"] = errHang },
-			[]string{"C1 Region server rs0:1 holds its session", "within 10 s. It carries hbase:meta"},
+			[]string{"C1 Region server rs0:1 does not answer. It holds its", "within 10 s. It carries hbase:meta"},
 		},
 		"only the handlers for writes are blocked": {
 			func(w *world) {

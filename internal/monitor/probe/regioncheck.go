@@ -21,6 +21,10 @@ import (
 // These limits bound the lists that the members share with each other. The counts are always complete.
 const maxGroups, maxNames, maxStrays = 2_000, 10, 10_000
 
+// maxTableChange is how long a table may take to be created, enabled or disabled. Until then that is routine work, and
+// says nothing about the other tables.
+const maxTableChange = time.Minute
+
 // regionCheck is the state of the region check for one cluster. It belongs to the Prober's goroutine.
 type regionCheck struct {
 	schedule
@@ -30,9 +34,12 @@ type regionCheck struct {
 	// open and tables are from the last complete reading. tables has only the enabled tables.
 	open   map[payload.ServerName][]openRegion
 	tables []string
+	// changing has the changingTables of the last complete reading, each with the time when it was first seen so. That
+	// time is zero if the change may have begun long before.
+	changing map[string]time.Time
 	// scannedMeta means that the last complete reading has read hbase:meta.
 	scannedMeta bool
-	// allServed means that the last reading covered all tables, and confirmed no suspect as unavailable.
+	// allServed means that the last reading was complete, and found no suspect unavailable and no table stuck.
 	allServed bool
 
 	// The results are immutable.
@@ -139,8 +146,9 @@ func (c *cluster) recordRegionScan(r *regionScan, work *workload) {
 		r.suspects[key] = now
 		s.needsRecheck = s.needsRecheck || s.lastStartAt.Sub(now.since) < 2*visitInterval
 	}
-	result.Unconfirmed = cmp.Or(s.describeGap(r), result.Unconfirmed)
-	s.allServed = r.unreadReason == "" && r.changingTable == "" && len(confirmed) == 0
+	stuckTable := s.trackChanges(r)
+	result.Unconfirmed = cmp.Or(s.describeGap(r, stuckTable), result.Unconfirmed)
+	s.allServed = r.unreadReason == "" && stuckTable == "" && len(confirmed) == 0
 	slices.SortFunc(confirmed, func(a, b regionKey) int {
 		return cmp.Or(r.suspects[a].since.Compare(r.suspects[b].since), cmp.Compare(a.table, b.table),
 			cmp.Compare(a.name, b.name))
@@ -158,9 +166,29 @@ func (c *cluster) recordRegionScan(r *regionScan, work *workload) {
 	s.result, s.suspects, s.unreadReason, c.changed = result, r.suspects, r.unreadReason, true
 }
 
+// trackChanges updates s.changing. It returns a table whose change is not known to be recent, or "".
+func (s *regionCheck) trackChanges(r *regionScan) (stuck string) {
+	if r.unreadReason != "" {
+		return ""
+	}
+	changing := map[string]time.Time{}
+	for _, table := range r.changingTables {
+		since, known := s.changing[table]
+		if !known && s.changing != nil && s.lastStartAt.Before(s.result.Expires) {
+			since = s.lastStartAt
+		}
+		changing[table], s.needsRecheck = since, s.needsRecheck || !known
+		if s.lastStartAt.Sub(since) >= maxTableChange {
+			stuck = max(stuck, table)
+		}
+	}
+	s.changing = changing
+	return stuck
+}
+
 // describeGap describes what a scan could not check, or returns "". It requests an early recheck if the gap may close
 // soon.
-func (s *regionCheck) describeGap(r *regionScan) string {
+func (s *regionCheck) describeGap(r *regionScan, stuckTable string) string {
 	switch {
 	case len(r.unconfirmedServers) > 0:
 		first := slices.MinFunc(r.unconfirmedServers, compareNames)
@@ -168,9 +196,8 @@ func (s *regionCheck) describeGap(r *regionScan) string {
 		return first.Address() + " has not confirmed its regions"
 	case r.incompleteTable != "":
 		return "hbase:meta has an incomplete row for table " + r.incompleteTable
-	case r.changingTable != "":
-		s.needsRecheck = s.needsRecheck || s.allServed
-		return "table " + r.changingTable + " is being enabled or disabled"
+	case stuckTable != "":
+		return "table " + stuckTable + " is being enabled or disabled"
 	}
 	return ""
 }

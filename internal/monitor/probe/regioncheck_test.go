@@ -117,7 +117,7 @@ func TestMissingEvidence(t *testing.T) {
 		},
 		"fully checked (table orders is being enabled": func(w *world, _ func()) {
 			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableEnabling} })
-			time.Sleep(visitInterval)
+			time.Sleep(maxTableChange + 2*visitInterval)
 		},
 		"fully checked (the active master has not answered": func(w *world, _ func()) {
 			w.quorum.Delete("/hbase/master")
@@ -138,6 +138,45 @@ func TestMissingEvidence(t *testing.T) {
 			w.expectVerdict("unchecked: 2 region servers up; regions not " + why)
 		})
 	}
+}
+
+func TestChangeOfOneTableLeavesTheClusterHealthy(t *testing.T) {
+	for _, state := range []payload.TableState{payload.TableEnabling, payload.TableDisabling} {
+		inWorld(t, "2.5.0", 2, func(w *world) {
+			w.set(w.openOrders)
+			time.Sleep(time.Minute)
+			for n := range 5 { // one table after the other, for longer than one of them may take
+				w.set(func() { w.states = map[string]payload.TableState{fmt.Sprint("new", n): state} })
+				for range 8 {
+					time.Sleep(5 * time.Second)
+					w.expectVerdict(allWell)
+				}
+			}
+		})
+	}
+}
+
+// A single reading cannot tell since when a table has been changing.
+func TestChangeOfUnknownAgeIsNotHealthy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "2.5.0", 2, 1)
+		w.openOrders()
+		w.states = map[string]payload.TableState{"orders": payload.TableEnabling}
+		w.probeOnce()
+		w.expectVerdict("unchecked: 2 region servers up; regions not fully checked (table orders is being enabled")
+	})
+}
+
+func TestSilentServerOfMetaIsNamed(t *testing.T) {
+	inWorld(t, "2.5.0", 2, func(w *world) {
+		time.Sleep(time.Minute)
+		w.set(func() { w.answers["rs0"] = errHang })
+		time.Sleep(2 * time.Minute)
+		const want = "hbase:meta cannot be read: its server rs0:1 does not answer"
+		if got := w.snapshot(0).Probes.Unread; got != want {
+			t.Errorf("got the reason %q; want %q", got, want)
+		}
+	})
 }
 
 func TestRegionCheckFollowsMeta(t *testing.T) {

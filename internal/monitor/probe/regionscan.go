@@ -45,8 +45,8 @@ type regionScan struct {
 	tables       []string
 	open         map[payload.ServerName][]openRegion
 	suspects     map[regionKey]suspectRegion
-	// changingTable is a table that is being enabled or disabled, or "". Its regions are not checked.
-	changingTable string
+	// changingTables are being created, enabled or disabled. Their regions are not checked.
+	changingTables []string
 	// incompleteTable is a table with a row in hbase:meta that names a server without its start code, or "".
 	incompleteTable string
 	// unconfirmedServers are the servers that have not confirmed their regions.
@@ -104,6 +104,9 @@ func (r *regionScan) readMeta(ctx context.Context) map[string][]*locate.Region {
 		r.unreadReason = "this needs HBase 2 or later"
 	case err != nil:
 		r.unreadReason = fmt.Sprintf("hbase:meta cannot be read: %.200s", err)
+		if timedOut(err) {
+			r.unreadReason = "hbase:meta cannot be read: its server " + r.meta.Server.Address() + " does not answer"
+		}
 		if f := r.failureOf(err, true); f == nil || f.kind != hbasemodel.FailureSkipped {
 			r.suspects[metaKey] = suspectRegion{fault: hbasemodel.RegionNotServed, server: r.meta.Server}
 		}
@@ -120,7 +123,7 @@ func (r *regionScan) readMeta(ctx context.Context) map[string][]*locate.Region {
 	}
 	for table, state := range states {
 		if state == payload.TableEnabling || state == payload.TableDisabling {
-			r.changingTable = max(r.changingTable, table)
+			r.changingTables = append(r.changingTables, table)
 		}
 		if state != payload.TableEnabled || table == metaKey.table {
 			delete(tables, table)
@@ -307,7 +310,7 @@ func (r *regionScan) enabledTables(ctx context.Context) map[string][]*locate.Reg
 	if states, err := r.o.Model.Tables(r.parent); err == nil {
 		for _, t := range states.Rows {
 			if _, counted := tables[t.Name]; counted && t.State == payload.TableEnabling {
-				r.changingTable = t.Name
+				r.changingTables = append(r.changingTables, t.Name)
 				delete(tables, t.Name)
 			}
 		}

@@ -135,7 +135,7 @@ func (s *source) passQuietly(d time.Duration) {
 	}
 }
 
-const notCatchingUp = "behind, and is not catching up. The queue at rs1:1 is furthest behind."
+const notCatchingUp = "behind. It is not catching up. The queue at rs1:1 is furthest behind."
 
 func TestDeadSinkIsAWarningAfterFiveMinutes(t *testing.T) {
 	onEachVersion(t, func(s *source) {

@@ -96,7 +96,7 @@ func TestDamageIsFoundAfterAMove(t *testing.T) {
 		w.expectVerdict(lostBlocks)
 		w.set(func() { w.regions[1].Server = w.servers[0] })
 		time.Sleep(90 * time.Second)
-		w.expectVerdict("critical: Reads of table orders fail with IOException on rs0:1")
+		w.expectVerdict("critical: Reads of table orders fail. They get IOException on rs0:1")
 	})
 }
 

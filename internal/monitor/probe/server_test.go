@@ -40,7 +40,7 @@ func TestAHangIsFoundWithin47sAndAShortPauseNever(t *testing.T) {
 				w.staysQuiet(0, visitInterval)
 				w.set(func() { w.answers[host] = errHang })
 				time.Sleep(47 * time.Second)
-				w.expect(0, "C1", host+":1 holds its session")
+				w.expect(0, "C1", host+":1 does not answer. It holds its session")
 			})
 		}
 	}

@@ -559,6 +559,9 @@ func (w *world) expectVerdict(want string) {
 		w.t.Fatal(err)
 	}
 	v := found.Verdict
+	if v.Severity != "" && strings.HasPrefix(found.Rows[0].Message, v.Headline) {
+		v.Headline = strings.TrimSuffix(found.Rows[0].Message, ".") // with the cause
+	}
 	got := fmt.Sprintf("%s: %s (%s)", v.State, v.Headline, v.Unchecked)
 	if v.Severity != "" && found.Rows[0].Stale {
 		got = "stale " + got

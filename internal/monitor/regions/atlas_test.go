@@ -90,6 +90,41 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
+func TestRoutineWorkIsATransition(t *testing.T) {
+	const routine = "being split, merged or moved"
+	a1 := strings.Repeat("a1", 16)
+	well := &hbasemodel.Census{Expires: time.Now().Add(time.Hour)}
+	stuck := &hbasemodel.Census{
+		Expires: well.Expires, Unavailable: hbasemodel.RegionGroups{{Table: "orders", Count: 1, Names: []string{a1}}},
+	}
+	for name, c := range map[string]struct {
+		state  string
+		server payload.ServerName
+		table  payload.TableState
+		census *hbasemodel.Census
+		want   string
+	}{
+		"a parent splits":       {"SPLITTING", live, payload.TableEnabled, nil, "being split"},
+		"a parent closes":       {"CLOSING", live, payload.TableEnabled, nil, routine},
+		"a parent is closed":    {"CLOSED", live, payload.TableEnabled, well, routine},
+		"a daughter waits":      {"CLOSED", payload.ServerName{}, payload.TableEnabled, well, routine},
+		"it stays closed":       {"CLOSED", live, payload.TableEnabled, stuck, ""},
+		"nobody checks":         {"CLOSED", live, payload.TableEnabled, nil, ""},
+		"the table is disabled": {"CLOSED", live, payload.TableDisabled, well, ""},
+		"its server has died":   {"OPENING", dead, payload.TableEnabled, well, ""},
+	} {
+		h, q := fakehbase.Start(t), newQuorum("/hbase")
+		h.Set([]fakehbase.Region{{Table: fakehbase.Orders, Encoded: a1, Server: c.server, State: c.state}}, nil)
+		q.up(h.Meta, h.Master)
+		q.Write("/hbase/table/orders", payload.Table{State: c.table}, 0)
+		q.model.SetProbes("/hbase", &hbasemodel.Probes{Census: c.census})
+		got, _, err := open(t, Options{Model: q.model}).Regions(t.Context(), "/hbase", fakehbase.Orders, nil, 9)
+		if err != nil || len(got) != 1 || got[0].Problem == "" || got[0].Transition != c.want {
+			t.Errorf("%s: got %+v, %v; want a problem with the transition %q", name, got, err, c.want)
+		}
+	}
+}
+
 // TestFaults: each thing that may be unreachable is told from the others, and named.
 func TestFaults(t *testing.T) {
 	h := fakehbase.Start(t)

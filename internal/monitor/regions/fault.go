@@ -1,8 +1,10 @@
 package regions
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net"
 	"syscall"
 
 	"github.com/hquorum/hquorum/catalog"
@@ -42,6 +44,8 @@ const (
 // Fault is an error as a person needs it.
 type Fault struct {
 	Kind Kind
+	// Problem says what went wrong, as a sentence without a capital and a period.
+	Problem string
 	// What is unreachable, empty if nothing is: such as "the active master"; and
 	// Server which one.
 	What   string
@@ -52,6 +56,13 @@ type Fault struct {
 
 // Explain says of an error of an Pool, a Locator or a Catalog what it means.
 func Explain(err error) Fault {
+	f := classify(err)
+	f.Problem = cmp.Or(f.Problem, err.Error())
+	return f
+}
+
+// classify is like Explain, but leaves Problem empty if the error's own text will do.
+func classify(err error) Fault {
 	var meta *locate.MetaError
 	var master *catalog.MasterError
 	switch {
@@ -86,7 +97,10 @@ func Explain(err error) Fault {
 	case errors.Is(err, locate.ErrTableName), errors.Is(err, locate.ErrRow):
 		return Fault{Kind: BadQuestion}
 	case errors.Is(err, context.DeadlineExceeded):
-		return Fault{Kind: OutOfTime, Check: "ask again; for many regions, ask for fewer at a time"}
+		return Fault{
+			Kind: OutOfTime, Problem: "the look-up took too long",
+			Check: "ask again; for many regions, ask for fewer at a time",
+		}
 	}
 	return Fault{Kind: Other}
 }
@@ -97,11 +111,18 @@ type asked struct {
 	name                 string
 	failed, silent, away Kind
 	slow                 string // what may keep it from answering
+	lead                 string // begins a Problem, and is followed by its address
 }
 
 var (
-	metaServer   = asked{"the server of hbase:meta", MetaFailed, MetaSilent, MetaRefused, "a long GC, a full call queue, a stopped process"}
-	activeMaster = asked{"the active master", MasterFailed, MasterSilent, MasterAway, "a long GC, a stopped process"}
+	metaServer = asked{
+		"the server of hbase:meta", MetaFailed, MetaSilent, MetaRefused,
+		"a long GC, a full call queue, a stopped process", "hbase:meta cannot be read: its server ",
+	}
+	activeMaster = asked{
+		"the active master", MasterFailed, MasterSilent, MasterAway,
+		"a long GC, a stopped process", "the active master cannot be asked: ",
+	}
 )
 
 func (a asked) fault(server payload.ServerName, err error) Fault {
@@ -110,8 +131,10 @@ func (a asked) fault(server payload.ServerName, err error) Fault {
 	case f.Check != "":
 	case errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, hbaserpc.ErrUnreachable): // it took the connection
 		f.Kind, f.Check = a.silent, "its process holds its session but does not answer: "+a.slow+" (its log, jstack)"
+		f.Problem = a.lead + server.Address() + " does not answer"
 	case errors.Is(err, hbaserpc.ErrUnreachable), errors.Is(err, hbaserpc.ErrLost):
 		f.Kind, f.Check = a.away, unreached(err)
+		f.Problem = a.lead + server.Address() + " " + describeUnreachable(err)
 	case a == activeMaster && hbaserpc.HasClass(err, hbaserpc.PleaseHold, hbaserpc.ServerNotRunning, hbaserpc.MasterNotRunning, hbaserpc.NotActiveMaster):
 		f.Check = "it is not ready; if that lasts, hquorum doctor says why"
 	default:
@@ -139,6 +162,19 @@ func unproved(err error) string {
 		) + "; the server's log says why it refused"
 	}
 	return ""
+}
+
+// describeUnreachable says why a server cannot be reached, as a predicate.
+func describeUnreachable(err error) string {
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "refuses connections"
+	case errors.As(err, new(*net.DNSError)):
+		return "has a name that does not resolve"
+	case errors.Is(err, hbaserpc.ErrLost):
+		return "has closed the connection"
+	}
+	return "cannot be reached"
 }
 
 // unreached says what to check of a server that has its znode.

@@ -1,8 +1,10 @@
 package regions
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/hquorum/hquorum/catalog"
@@ -24,6 +26,24 @@ func TestUnproved(t *testing.T) {
 		}
 		if f := Explain(&catalog.MasterError{Server: live, Err: err}); f.Kind != MasterFailed || !strings.Contains(f.Check, want) {
 			t.Errorf("%v: %+v", err, f)
+		}
+	}
+}
+
+func TestProblemIsASentence(t *testing.T) {
+	const ofMeta = "hbase:meta cannot be read: its server rs1:16020 "
+	silent := fmt.Errorf("Scan: %w", context.DeadlineExceeded)
+	refused := fmt.Errorf("%w: dial tcp: %w", hbaserpc.ErrUnreachable, syscall.ECONNREFUSED)
+	thrown := &locate.MetaError{Server: live, Err: &hbaserpc.RemoteError{Class: "java.io.IOException"}}
+	for err, want := range map[error]string{
+		&locate.MetaError{Server: live, Err: silent}:    ofMeta + "does not answer",
+		&locate.MetaError{Server: live, Err: refused}:   ofMeta + "refuses connections",
+		&catalog.MasterError{Server: live, Err: silent}: "the active master cannot be asked: rs1:16020 does not answer",
+		silent: "the look-up took too long",
+		thrown: thrown.Error(), // HBase's own words must stay
+	} {
+		if got := Explain(err).Problem; got != want {
+			t.Errorf("Explain(%q).Problem = %q; want %q", err, got, want)
 		}
 	}
 }

@@ -291,6 +291,8 @@ func (a *Pool) places(ctx context.Context, parent string, found ...locate.Locati
 			live[f.Server] = describeFailure(f)
 		}
 	}
+	// A snapshot is costly, and is needed only for a region that is not served. It is nil if the cluster has gone.
+	snapshot := sync.OnceValue(func() *hbasemodel.Snapshot { s, _ := a.quorum.Snapshot(parent); return s })
 	places := make([]apitypes.Place, len(found))
 	for i, at := range found {
 		p := a.place(parent, at)
@@ -298,9 +300,40 @@ func (a *Pool) places(ctx context.Context, parent string, found ...locate.Locati
 			p.Unanswered = live[at.Server]
 			p.Problem = cmp.Or(p.Problem, fmt.Sprintf("%s is on %s, but %s", at.Encoded, at.Server, p.Unanswered))
 		}
+		if p.Problem != "" && p.Unanswered == "" && snapshot() != nil {
+			p.Transition = transition(snapshot(), at)
+		}
 		places[i] = p
 	}
 	return places
+}
+
+// transition returns the Transition of a region that is not served.
+//
+// hbase:meta shows a split just like a move: as regions that close, are closed, and open. So these states count as
+// routine while the table is enabled, until the doctor's checks find the region unavailable. A region can also stay
+// closed for good, so that state needs such checks to be running.
+func transition(s *hbasemodel.Snapshot, at locate.Location) string {
+	if at.Liveness != locate.Live && at.Server.Host != "" {
+		return ""
+	}
+	table, census := at.Table.String(), s.Probes.CurrentCensus(time.Now())
+	listed := slices.IndexFunc(s.Tables.Rows, func(t *hbasemodel.Table) bool { return t.Name == table })
+	unavailable := func(g hbasemodel.RegionGroup) bool {
+		return g.Table == table && (slices.Contains(g.Names, at.Encoded) || g.Count > len(g.Names))
+	}
+	switch {
+	case listed >= 0 && s.Tables.Rows[listed].State != payload.TableEnabled,
+		census != nil && slices.ContainsFunc(census.Unavailable, unavailable):
+		return ""
+	case at.State == "SPLITTING", at.State == "SPLITTING_NEW":
+		return "being split"
+	case at.State == "MERGING", at.State == "MERGING_NEW":
+		return "being merged"
+	case at.State == "CLOSING", at.State == "OPENING", at.State == "CLOSED" && listed >= 0 && census != nil:
+		return "being split, merged or moved"
+	}
+	return ""
 }
 
 // describeFailure returns a failed probe as a clause, or "" if the failure implies nothing about the server.

@@ -341,7 +341,7 @@ func (w *watchedCluster) hangRegionServer() {
 	w.must(err)
 	w.must(server.Signal(syscall.SIGSTOP))
 	address := fmt.Sprint("localhost:", server.Port)
-	w.expectFinding(time.Now(), time.Minute, "C1", address+" holds its session")
+	w.expectFinding(time.Now(), time.Minute, "C1", address+" does not answer. It holds its session")
 	w.expectOutput([]string{"locate", table, "0"}, "not answering")
 	moving, cancel := context.WithTimeout(w.ctx, time.Second)
 	defer cancel()

@@ -152,7 +152,7 @@ var regionOutages = []outage{
 
 var serverOutages = []outage{
 	{name: "reads-fail", alsoOnHBase22: true,
-		wantParts: parts("C6 Reads of table judged fail with IOException on localhost"),
+		wantParts: parts("C6 Reads of table judged fail. They get IOException on localhost"),
 		cause:     func(s *stagedCluster) func() { return s.injectFault(s.victim, "fail-reads") }},
 	{name: "one-server-loops", alsoOnHBase22: true, clientsMaySucceed: true, wantParts: parts("R12"),
 		cause: loopVictim},

@@ -135,7 +135,7 @@ func TestStalledReplicationIsAWarning(t *testing.T) {
 
 		c.killSink()
 		killed := time.Now()
-		c.expectFinding(killed, stalledLag+spare, "P3 Peer dr is ", "behind, because its cluster /hbase-dr is down")
+		c.expectFinding(killed, stalledLag+spare, "P3 Peer dr is ", "behind. Its cluster /hbase-dr is down")
 		c.log("%s", c.ask(c.views()[0], "status"))
 		c.killSourceWithBacklog(killed)
 

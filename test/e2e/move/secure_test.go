@@ -97,7 +97,7 @@ func TestKerberizedHBase(t *testing.T) {
 	// HBase crashes, and returns with a key that does not fit the doctor's tickets.
 	servers := h.Alive()
 	must(t, h.KillAll())
-	fromOutside("0 of 2 region servers up", "CRITICAL M2 HBase was not shut down")
+	fromOutside("0 of 2 region servers up", "CRITICAL M2 No master is", "HBase was not shut down")
 	r.regenerate(hbaseName)
 	for _, s := range servers {
 		restart(s)

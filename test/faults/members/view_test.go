@@ -75,7 +75,7 @@ func TestOneMemberReportsOnTheWholeQuorum(t *testing.T) {
 		members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true})
 		all(t, members, func(h *peer.Hquorum) string { return h.Option("--name") })
 		check(t, members[1].Kill())
-		awaitOutput(t, members[0], "Q1 The quorum has lost its majority: n1 refuses .* n2 refuses", 3, "doctor")
+		awaitOutput(t, members[0], "Q1 The quorum has lost its majority. n1 refuses .* n2 refuses", 3, "doctor")
 		// Once the server has noticed, it cannot list the clusters either.
 		awaitOutput(t, members[0], "has not read its quorum", 1, "masters")
 		awaitOutput(t, members[0], "Q1 The quorum has lost its majority", 3, "doctor")
