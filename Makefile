@@ -76,8 +76,8 @@ record: ## records the znodes of real HBases as test data; RECORDFLAGS=2.6.4 for
 	@exec bin/record $(RECORDFLAGS)
 
 .PHONY: screenshots
-screenshots: ## docs/img/*.png: the dashboard of a real HBase, or of SHOTFLAGS='--url URL'
-	go -C test run ./e2e/browser/shots --out $(CURDIR)/docs/img $(SHOTFLAGS)
+screenshots: ## docs/img/*.png: the dashboard of a simulated cluster
+	go -C test run ./e2e/browser/shots --out $(CURDIR)/docs/img
 
 # The benchmarks, by NAME. docs/benchmarks.md says what each one measures.
 RUN := go -C test run

@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/web/params"
 )
 
@@ -169,7 +170,7 @@ func (s *service) servers(api huma.API) {
 			if err != nil {
 				return nil, huma.Error400BadRequest("give the server's full name: " + err.Error())
 			}
-			v, err := s.l.RegionLoads(ctx, in.Parent(), server.String())
+			v, err := s.l.RegionLoads(ctx, in.Parent(), sourceapi.RegionFilter{Servers: []string{server.String()}})
 			if err != nil {
 				return nil, s.unknown(in.Parent())
 			}

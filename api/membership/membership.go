@@ -117,6 +117,8 @@ type Member struct {
 
 	// ClientAddress is host:port of its client port. It is empty if that is not known.
 	ClientAddress string `json:"clientAddress,omitempty" doc:"where clients connect to it"`
+	// AdminAddress is host:port of its admin port. It is empty if there is none, or if that is not known.
+	AdminAddress string `json:"adminAddress,omitempty" doc:"where its dashboard is"`
 
 	Version string `json:"version,omitempty"`
 	// Aside means that the member leaves its clients to faster ones. It serves them again if it is needed.

@@ -106,7 +106,7 @@ func (*fakePeerStatus) Watchers(context.Context, sourceapi.WatchQuery) ([]source
 	return nil, nil
 }
 
-func (*fakePeerStatus) RegionLoads(context.Context, string, string) []*hbasemodel.RegionLoad {
+func (*fakePeerStatus) RegionLoads(context.Context, string, sourceapi.RegionFilter) []*hbasemodel.RegionLoad {
 	return nil
 }
 

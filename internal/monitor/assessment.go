@@ -272,3 +272,12 @@ func (c verdictTimeline) periods() []apitypes.Period {
 	c.current.Until = c.current.Until.Add(evaluateTimeout)
 	return slices.Concat(c.finished, []apitypes.Period{c.current})
 }
+
+// Verdicts returns the verdicts of the cluster under parent over time. They cover the time that was watched, up to a
+// day of it in a view of the past.
+func (l *Monitor) Verdicts(parent string) []apitypes.Period {
+	if l.IsPast() {
+		return l.records(l.Now())[parent].Verdicts
+	}
+	return cmp.Or(l.evaluations.latest(parent), unevaluated(parent)).timeline.periods()
+}

@@ -36,8 +36,8 @@ type PeerStatus interface {
 	Watchers(ctx context.Context, q sourceapi.WatchQuery) (pages []sourceapi.WatchPage, missing []string)
 	// Loads returns how busy each member has been since a time.
 	Loads(ctx context.Context, since time.Time) (byMember map[string][]sourceapi.Load, missing []string)
-	// RegionLoads asks the member that runs the checks for the regions of a server. It returns nil if none has them.
-	RegionLoads(ctx context.Context, parent, server string) []*hbasemodel.RegionLoad
+	// RegionLoads asks the member that runs the checks for some regions. It returns nil if none has them.
+	RegionLoads(ctx context.Context, parent string, f sourceapi.RegionFilter) []*hbasemodel.RegionLoad
 	// AddTraffic adds what the other members reported last. It must not block.
 	AddTraffic(traffic *hbasemodel.Traffic)
 	// MemberName returns the name of the server with an ID, or "" if it is not known. It must not block.

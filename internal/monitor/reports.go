@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -10,11 +11,12 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 )
 
 // This file answers from the region servers' reports to their master: whether replication keeps up, and how busy the
-// regions of a server are.
+// regions are.
 
 // Peers returns the status of a cluster's replication peers. A visitor sees all figures, as with other counts, but not
 // the ID of a protected peer. The only error is hbasemodel.ErrNoCluster.
@@ -36,17 +38,17 @@ func (l *Monitor) Peers(parent string) ([]hbasemodel.PeerStatus, error) {
 	return all, nil
 }
 
-// RegionLoads returns the regions of the server with that full name, the busiest first. If they are not known, the
-// view's Keeping says why. The only error is hbasemodel.ErrNoCluster.
+// RegionLoads returns the regions that f selects. If they are not known, the view's Keeping says why. The only error is
+// hbasemodel.ErrNoCluster.
 func (l *Monitor) RegionLoads(
-	ctx context.Context, parent, server string,
+	ctx context.Context, parent string, f sourceapi.RegionFilter,
 ) (*hbasemodel.View[hbasemodel.RegionLoad], error) {
 	s, err := l.model.Snapshot(parent)
 	if err != nil {
 		return nil, err
 	}
 	v := &hbasemodel.View[hbasemodel.RegionLoad]{Observed: s.RegionServers.Observed}
-	why := "the master has not reported the regions of " + server
+	why := "the master has not reported the regions of " + cmp.Or(f.Table, strings.Join(f.Servers, ", "))
 	switch reports := s.Probes.CurrentReports(l.Now()); {
 	case l.visitor && l.model.Secrecy(parent).Answers:
 		v.Keeping.Hidden, why = true, "the regions are "+textfmt.HiddenFromVisitors+"; "+textfmt.VisitorAdvice()
@@ -56,10 +58,11 @@ func (l *Monitor) RegionLoads(
 		why = "the load of regions is not known, because HBase checks are turned off"
 	case reports == nil:
 	case reports.Regions != nil:
-		v.Rows = reports.Regions[server]
+		v.Rows = f.Select(reports)
 	case l.o.PeerStatus != nil:
-		v.Rows = l.o.PeerStatus.RegionLoads(ctx, parent, server)
-		if _, reported := reports.Servers[server]; reported {
+		v.Rows = l.o.PeerStatus.RegionLoads(ctx, parent, f)
+		reported := func(server string) bool { _, is := reports.Servers[server]; return is }
+		if f.Table != "" || slices.ContainsFunc(f.Servers, reported) {
 			why = "only the member that runs the checks knows the regions, and it has not answered: ask another member"
 		}
 	}

@@ -153,6 +153,9 @@ func (p *process) reporter() func() membership.Member {
 		if listen := p.server.About().Listen; len(listen) > 0 {
 			m.ClientAddress = listen[0]
 		}
+		if at := p.admin.address.Load(); at != nil {
+			m.AdminAddress = at.String()
+		}
 		suspended, aside := p.server.Suspended(), p.server.Aside()
 		_, full := errors.AsType[fault.NoSpace](p.server.Backend.Trouble())
 		c := m.Condition.Causes | membership.Aside.If(aside != nil) | membership.Full.If(full)

@@ -3,6 +3,7 @@ package sourceapi
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -148,4 +149,32 @@ type WatchPage struct {
 	Rows []hbasemodel.Watch
 	// Total counts the rows of all pages, and Hidden those that were left out for a visitor.
 	Total, Hidden int
+}
+
+// RegionFilter selects the regions of a table, or else those on the servers with these full names.
+type RegionFilter struct {
+	Table   string
+	Servers []string
+}
+
+// Select returns the matching regions, those of each server the busiest first. It returns nil if the reports, which may
+// be nil, do not have the regions, or have none of the servers.
+func (f RegionFilter) Select(r *hbasemodel.Reports) (rows []*hbasemodel.RegionLoad) {
+	if r == nil {
+		return nil
+	}
+	for server, regions := range r.Regions {
+		if f.Table == "" && !slices.Contains(f.Servers, server) {
+			continue
+		}
+		if rows == nil {
+			rows = []*hbasemodel.RegionLoad{}
+		}
+		for _, region := range regions {
+			if f.Table == "" || region.Table == f.Table {
+				rows = append(rows, region)
+			}
+		}
+	}
+	return rows
 }

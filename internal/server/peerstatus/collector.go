@@ -219,11 +219,7 @@ func (c *Collector) members() []member.PeerState {
 func (c *Collector) ownReport() membership.Member {
 	m := c.o.Report()
 	m.Name, m.Role = c.o.Name, membership.MemberFollower
-	if host, port, _ := net.SplitHostPort(m.ClientAddress); net.ParseIP(host).IsUnspecified() {
-		if reached, _, err := net.SplitHostPort(c.o.Address); err == nil {
-			m.ClientAddress = net.JoinHostPort(reached, port)
-		}
-	}
+	m.ClientAddress, m.AdminAddress = c.reachable(m.ClientAddress), c.reachable(m.AdminAddress)
 	if c.leads() {
 		m.Role = membership.MemberLeader
 	}
@@ -233,6 +229,15 @@ func (c *Collector) ownReport() membership.Member {
 	}
 	m.SetCondition(memberstatus.Evaluate(memberstatus.Evidence{Report: &memberstatus.Report{Causes: causes}}))
 	return m
+}
+
+// reachable replaces the wildcard in an address with the host at which the other members reach this server.
+func (c *Collector) reachable(address string) string {
+	host, port, _ := net.SplitHostPort(address)
+	if reached, _, err := net.SplitHostPort(c.o.Address); err == nil && net.ParseIP(host).IsUnspecified() {
+		return net.JoinHostPort(reached, port)
+	}
+	return address
 }
 
 // leads reports whether this server's etcd is the leader. With an external etcd, it reports whether this server

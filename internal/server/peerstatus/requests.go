@@ -360,8 +360,8 @@ func (c *Collector) serveWatchers(w http.ResponseWriter, r *http.Request) {
 const regionsPath = "/regions"
 
 // RegionLoads implements monitor.PeerStatus.
-func (c *Collector) RegionLoads(ctx context.Context, parent, server string) []*hbasemodel.RegionLoad {
-	query := url.Values{"cluster": {parent}, "server": {server}}
+func (c *Collector) RegionLoads(ctx context.Context, parent string, f sourceapi.RegionFilter) []*hbasemodel.RegionLoad {
+	query := url.Values{"cluster": {parent}, "table": {f.Table}, "server": f.Servers}
 	for _, rows := range askAll[[]*hbasemodel.RegionLoad](ctx, c, regionsPath+"?"+query.Encode()) {
 		if rows != nil {
 			return rows
@@ -371,11 +371,9 @@ func (c *Collector) RegionLoads(ctx context.Context, parent, server string) []*h
 }
 
 func (c *Collector) serveRegionLoads(w http.ResponseWriter, r *http.Request) {
-	var rows []*hbasemodel.RegionLoad
-	if reports := c.o.Reports(r.FormValue("cluster")); reports != nil {
-		rows = reports.Regions[r.FormValue("server")]
-	}
-	_ = json.NewEncoder(w).Encode(rows) // the caller may have gone
+	query := r.URL.Query()
+	f := sourceapi.RegionFilter{Table: query.Get("table"), Servers: query["server"]}
+	_ = json.NewEncoder(w).Encode(f.Select(c.o.Reports(query.Get("cluster")))) // the caller may have gone
 }
 
 const absencesPath = "/absences"

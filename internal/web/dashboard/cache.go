@@ -24,6 +24,8 @@ type responseCache struct {
 	watches  cached[*apitypes.Watches] // the paths with the most watches first
 	// watchers has a *cached[*monitor.Watchers] for each query. The whole map is replaced, so that it stays small.
 	watchers cached[*sync.Map]
+	// stranded has a *cached[map[string]int] for each cluster, in the same way.
+	stranded cached[*sync.Map]
 }
 
 // cached is the last response to a query. When it is stale, one caller refreshes it while the others wait.
@@ -48,6 +50,14 @@ func (k *cached[A]) get(v *pageView, fresh time.Duration, ask func(context.Conte
 		}
 	}
 	return k.answer, k.err
+}
+
+// cachedFor returns the entry for a key in a map of responses.
+func cachedFor[A any](v *pageView, all *cached[*sync.Map], key string) *cached[A] {
+	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
+	byKey, _ := all.get(v, sessionsMaxAge, fresh) // cannot fail
+	entry, _ := byKey.LoadOrStore(key, &cached[A]{})
+	return entry.(*cached[A])
 }
 
 // withQueryTimeout returns ctx with the timeout for a query to the quorum. A query about the past may have to read
@@ -96,8 +106,8 @@ func (v *pageView) Session(id hbasemodel.SessionID) *hbasemodel.Session {
 	return s.byID[id]
 }
 
-// whyNoSessionTimes returns why the times of sessions are not known, or "" if they are.
-func (v *pageView) whyNoSessionTimes() string {
+// WhyNoHeartbeats returns why the times of sessions are not known, or "" if they are.
+func (v *pageView) WhyNoHeartbeats() string {
 	if v.Gone() {
 		return "no current data is arriving"
 	}

@@ -1,8 +1,11 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/hquorum/hquorum/hbasemodel"
 )
 
 // dependencies declares what the costly cards depend on: those for which HBase's servers or the history's files are
@@ -11,12 +14,14 @@ import (
 // The hash of a costly card is that of its dependency, which is cheap to compute. A stream never draws such a card. It
 // notifies the browser that the card is outdated, and the browser fetches the page again.
 var dependencies = map[string]func(*pageView) string{
-	"schema":    (*pageView).tableDependency,
-	"regions":   (*pageView).tableDependency,
-	"no-table":  (*pageView).tableDependency,
-	"incident":  (*pageView).incidentDependency,
-	"changes":   (*pageView).changesDependency,
-	"no-moment": func(*pageView) string { return "" },
+	"schema":         (*pageView).tableDependency,
+	"regions":        (*pageView).tableDependency,
+	"spread":         (*pageView).tableDependency,
+	"server-regions": (*pageView).serverDependency,
+	"no-table":       (*pageView).tableDependency,
+	"incident":       (*pageView).incidentDependency,
+	"changes":        (*pageView).changesDependency,
+	"no-moment":      func(*pageView) string { return "" },
 }
 
 // Time is a dependency, too. A split, a move or a new schema changes no znode, and an outage grows without an event.
@@ -28,6 +33,15 @@ const (
 // tableDependency covers the table's state, the servers, and the location of hbase:meta. Each change is an event.
 func (v *pageView) tableDependency() string {
 	return fmt.Sprintln(v.lastEvent, v.State.Phase, v.Troubles(), v.now.Truncate(maxTableAge).Unix())
+}
+
+// serverDependency covers the process at the server's address, and the reports. Another member may have the regions.
+func (v *pageView) serverDependency() string {
+	var name string
+	if r := v.liveRegionServer(); r != nil {
+		name = r.Name
+	}
+	return fmt.Sprintln(name, v.State.Hidden, cmp.Or(v.Reports(), &hbasemodel.Reports{}).At.UnixMilli())
 }
 
 // incidentDependency covers the events of HBase and of the quorum, and the verdict. It asks the present, even if the

@@ -33,7 +33,7 @@ func (v *pageView) figures(cards []renderedCard) []figures {
 			for _, r := range v.Snapshot.RegionServers.Rows {
 				owners = append(owners, all.byID[r.Session])
 			}
-		case c.ID == "sessions":
+		case c.ID == "sessions", c.ID == "server":
 			owners = v.shownSessions
 		default:
 			continue

@@ -24,31 +24,36 @@ import (
 
 // templateFuncs are the functions of the templates.
 var templateFuncs = template.FuncMap{
-	"asset":   asset,
-	"time":    timeTag,
-	"prose":   prose,
-	"message": report.Message,
-	"sign":    sign,
-	"cause":   causeOf,
-	"endOf":   serverstate.DepartureOfTerm,
-	"leaver":  departedServerOf,
-	"when":    whenLost,
-	"fault":   describeFault,
-	"number":  textfmt.Number,
-	"times":   textfmt.Times,
-	"minus":   func(a, b int64) int64 { return a - b },
-	"capital": textfmt.Capitalize,
-	"short":   short,
-	"visible": visible,
-	"count":   count,
-	"many":    textfmt.Count,
-	"bytes":   func(n int64) string { return humanize.IBytes(uint64(n)) },
-	"ms":      func(ms int64) string { return textfmt.Duration(time.Duration(ms) * time.Millisecond) },
-	"text":    text,
-	"hex":     func(n int64) string { return fmt.Sprintf("0x%x", n) },
-	"join":    func(parts []string) string { return strings.Join(parts, ", ") },
-	"bytes64": func(n int) string { return humanize.IBytes(uint64(n)) },
-	"latest":  latest,
+	"asset":    asset,
+	"time":     timeTag,
+	"prose":    prose,
+	"message":  report.Message,
+	"sign":     sign,
+	"cause":    causeOf,
+	"endOf":    serverstate.DepartureOfTerm,
+	"leaver":   departedServerOf,
+	"when":     whenLost,
+	"fault":    describeFault,
+	"number":   textfmt.Number,
+	"times":    textfmt.Times,
+	"minus":    func(a, b int64) int64 { return a - b },
+	"capital":  textfmt.Capitalize,
+	"short":    short,
+	"visible":  visible,
+	"count":    count,
+	"many":     textfmt.Count,
+	"bytes":    func(n int64) string { return humanize.IBytes(uint64(n)) },
+	"ms":       func(ms int64) string { return textfmt.Duration(time.Duration(ms) * time.Millisecond) },
+	"text":     text,
+	"hex":      func(n int64) string { return fmt.Sprintf("0x%x", n) },
+	"join":     func(parts []string) string { return strings.Join(parts, ", ") },
+	"bytes64":  func(n int) string { return humanize.IBytes(uint64(n)) },
+	"latest":   latest,
+	"details":  details,
+	"meter":    meter,
+	"roleName": func(r hbasemodel.Role) string { return strings.ReplaceAll(string(r), "-", " ") },
+	"rate":     textfmt.Rate,
+	"size":     textfmt.RegionSize,
 
 	"changed":     func(k hbasemodel.ChangeKind) string { return changeWords[k] },
 	"permissions": permissions,
@@ -62,9 +67,9 @@ var templateFuncs = template.FuncMap{
 }
 
 // timeTag returns a time element that the browser keeps up to date. how selects its format: "at" is a clock time,
-// "moment" adds the day and the zone, "ago" gives "3 min ago", "for" is the time elapsed, and "clock" is the same to
-// the second. Without JavaScript, all of them show the time in UTC. The HTML consists of a formatted time and one of
-// those words, so there is nothing to escape.
+// "minute" omits its seconds, "moment" adds the day and the zone, "ago" gives "3 min ago", "for" is the time elapsed,
+// and "clock" is the same to the second. Without JavaScript, all of them show the time in UTC. The HTML consists of a
+// formatted time and one of those words, so there is nothing to escape.
 func timeTag(how string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return `<span class="dim" title="not known">–</span>`
@@ -77,6 +82,11 @@ func timeTag(how string, t time.Time) template.HTML {
 // sign returns the shape that goes with a class such as "critical", so that colour never carries a meaning alone.
 func sign(class any) template.HTML {
 	return template.HTML(`<span class="sign ` + template.HTMLEscapeString(text(class)) + `" aria-hidden="true"></span>`)
+}
+
+// meter returns a bar for a number, which a cell beside it has in digits. Both arguments must be numbers.
+func meter(value, most any) template.HTML {
+	return template.HTML(fmt.Sprintf(`<meter aria-hidden="true" value="%v" max="%v"></meter>`, value, most))
 }
 
 // short returns host:port for the full name of a server, and any other text unchanged.

@@ -2,42 +2,50 @@ package dashboard
 
 import (
 	"cmp"
+	"fmt"
 	"html/template"
 	"maps"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// This file draws the grid of region servers: one tile for each server, grouped by failure domain, with a short label.
+// This file draws the grid of region servers: one tile for each, grouped by failure domain. The grid's heading has the
+// page's only count of them.
 
 // tile is a region server in the grid. N is its index among the live ones.
 type tile struct {
+	*hbasemodel.RegionServer
 	N                  int
-	Name, Label, Words string
-	Meta, Draining     bool
-	Broken             bool
+	Label, Words, Link string
+	Meta, Broken       bool
 	// Regions counts its regions in words, if they were counted. Idle means that it has none.
 	Regions string
 	Idle    bool
-	// Requests is its load in words, if the master has reported that.
+	// Requests is its load in words, if the master has reported that. Load is the same as a loadLevel.
 	Requests string
+	Load     int
 	// Trouble is the reason why a live server does not serve.
-	Trouble string
+	Trouble serverstate.Trouble
 	// Left is why it left, and Fate is the class for that: dead, exited or stopped. Both are empty for a live server.
 	Left, Fate string
 }
+
+func (t tile) up() bool { return t.Left == "" && t.Trouble.Answers() }
 
 // rack is a group of tiles whose servers share a failure domain.
 type rack struct {
 	Name  string
 	Tiles []tile
 	Up    int
+	// Wide means that the labels are long.
+	Wide bool
 }
 
 // grids caches each cluster's rendered grid. It is the largest card, and changes only when a server does.
@@ -48,40 +56,53 @@ type grids struct {
 
 // cachedGrid is a rendered grid with its inputs. Rows are immutable, so equal pointers mean an equal grid.
 type cachedGrid struct {
-	rows       []*hbasemodel.RegionServer
-	missing    []*hbasemodel.Leaver
-	addresses  int // how many of the rows have one
-	several    bool
-	whyNoTimes string
-	census     *hbasemodel.Census
-	reports    *hbasemodel.Reports
-	troubles   map[string]serverstate.Trouble
-	meta       *hbasemodel.MetaLocation
-	html       template.HTML
+	rows      []*hbasemodel.RegionServer
+	missing   []*hbasemodel.Leaver
+	addresses int // how many of the rows have one
+	several   bool
+	census    *hbasemodel.Census
+	reports   *hbasemodel.Reports
+	troubles  map[string]serverstate.Trouble
+	meta      *hbasemodel.MetaLocation
+	html      template.HTML
 }
 
 func (k cachedGrid) same(o cachedGrid) bool {
 	return slices.Equal(k.rows, o.rows) && slices.Equal(k.missing, o.missing) &&
 		k.census == o.census && k.meta == o.meta && maps.Equal(k.troubles, o.troubles) &&
-		k.reports == o.reports &&
-		k.addresses == o.addresses && k.several == o.several && k.whyNoTimes == o.whyNoTimes
+		k.reports == o.reports && k.addresses == o.addresses && k.several == o.several
 }
 
-// The largest numbers of servers for which tiles are large, tiles are medium-sized, and the grid has no groups.
+// The largest numbers of servers whose tiles have the full address, a label with figures, and a label. All of them fit
+// on the first screen.
 const (
-	maxRoomyTiles     = 48
-	maxDenseTiles     = 160
-	maxUngroupedTiles = 8
+	maxLargeTiles = 6
+	maxRoomyTiles = 40
+	maxDenseTiles = 120
 )
+
+// Tiles are grouped only into a few racks of several servers, because each rack takes room.
+const minRackTiles, maxRacks = 8, 21
+
+func density(tiles int) string {
+	switch {
+	case tiles <= maxLargeTiles:
+		return "large"
+	case tiles <= maxRoomyTiles:
+		return "roomy"
+	case tiles <= maxDenseTiles:
+		return "dense"
+	}
+	return "tiny"
+}
 
 // Grid returns the card that shows all region servers at a glance, including the missing ones.
 func (v *pageView) Grid() (template.HTML, error) {
 	now := cachedGrid{
-		rows: v.Snapshot.RegionServers.Rows, missing: serverstate.Missing(v.Snapshot, v.now), several: v.Several(),
-		whyNoTimes: v.whyNoSessionTimes(), census: v.Census(), troubles: v.Troubles(),
-		meta: serverstate.Meta(v.Snapshot), reports: v.Snapshot.Probes.CurrentReports(v.now),
+		rows: v.Snapshot.RegionServers.Rows, missing: v.missing(), several: v.Several(), census: v.Census(),
+		troubles: v.Troubles(), meta: serverstate.Meta(v.Snapshot), reports: v.Reports(),
 	}
-	var servers []serverstate.Placement
+	servers := make([]serverstate.Placement, 0, len(now.rows)+len(now.missing))
 	for _, r := range now.rows {
 		s := serverstate.Placement{Host: r.Server.Host}
 		if session := v.Session(r.Session); session != nil && session.Address != "" {
@@ -96,60 +117,66 @@ func (v *pageView) Grid() (template.HTML, error) {
 	grids := &v.board.grids
 	grids.mu.Lock()
 	defer grids.mu.Unlock()
-	key := v.Cluster + " " + v.Page.path
-	if last, ok := grids.cached[key]; ok && last.same(now) {
+	if last, ok := grids.cached[v.Cluster]; ok && last.same(now) {
 		return last.html, nil
 	}
-	dead := serverstate.CountDead(now.troubles)
-	d := struct {
-		*pageView
-		Keeping hbasemodel.Keeping
-		Racks   []rack
-		Up      int
-		Dead    int // probably
-		Down    int
-		Density string
-		Untold  string
-	}{
-		v, v.Snapshot.RegionServers.Keeping, racks(now.tiles(), servers),
-		len(now.rows) - dead, dead, len(now.missing), "roomy", now.whyNoTimes,
-	}
-	switch {
-	case len(servers) > maxDenseTiles:
-		d.Density = "tiny"
-	case len(servers) > maxRoomyTiles:
-		d.Density = "dense"
-	}
+	tiles := now.tiles(v.serverLinks())
 	var err error
-	if now.html, err = execute("tiles", d); err != nil {
+	now.html, err = execute("tiles", struct {
+		Keeping        hbasemodel.Keeping
+		Count, Density string
+		Racks          []rack
+	}{v.Snapshot.RegionServers.Keeping, countTiles(tiles), density(len(tiles)), racks(tiles, servers)})
+	if err != nil {
 		return "", err
 	}
 	if grids.cached == nil || len(grids.cached) > 64 { // clusters come and go
 		grids.cached = map[string]cachedGrid{}
 	}
-	grids.cached[key] = now
+	grids.cached[v.Cluster] = now
 	return now.html, nil
+}
+
+// countTiles says how many servers are up, and what is wrong with the others: "2 of 3 up · paused: 1".
+func countTiles(tiles []tile) string {
+	up, others := 0, map[string]int{}
+	for _, t := range tiles {
+		if t.up() {
+			up++
+		} else {
+			others[cmp.Or(t.Left, string(t.Trouble))]++
+		}
+	}
+	if up == len(tiles) {
+		return textfmt.Number(up) + " up"
+	}
+	text := fmt.Sprintf("%s of %s up", textfmt.Number(up), textfmt.Number(len(tiles)))
+	for _, why := range slices.Sorted(maps.Keys(others)) {
+		text += fmt.Sprintf(" · %s: %s", why, textfmt.Number(others[why]))
+	}
+	return text
 }
 
 // racks groups tiles by the failure domains of their servers. A tile keeps its place when its server dies.
 func racks(tiles []tile, servers []serverstate.Placement) (all []rack) {
-	names := make([]string, len(tiles))
-	if shared := serverstate.Partition(servers); shared != nil && len(tiles) > maxUngroupedTiles {
-		for i, name := range shared {
-			names[i] = cmp.Or(name, "others")
-		}
-	}
 	byName := map[string][]tile{}
-	for i, t := range tiles {
-		byName[names[i]] = append(byName[names[i]], t)
+	for i, name := range serverstate.Partition(servers) {
+		name = cmp.Or(name, "others")
+		byName[name] = append(byName[name], tiles[i])
+	}
+	if len(tiles) > 0 && (len(byName) == 0 || len(byName) > min(len(tiles)/minRackTiles, maxRacks)) {
+		byName = map[string][]tile{"": tiles}
 	}
 	for name, tiles := range byName {
 		r := rack{Name: name, Tiles: tiles}
 		slices.SortFunc(tiles, func(a, b tile) int { return strings.Compare(a.Name, b.Name) })
 		for _, t := range tiles {
-			if t.Left == "" && t.Trouble != string(serverstate.Dead) {
+			if t.up() {
 				r.Up++
 			}
+		}
+		if len(servers) > maxLargeTiles && len(servers) <= maxDenseTiles {
+			r.shortenLabels()
 		}
 		all = append(all, r)
 	}
@@ -159,37 +186,40 @@ func racks(tiles []tile, servers []serverstate.Placement) (all []rack) {
 	return all
 }
 
-// Troubles returns a short reason for each live server that does not serve, by full server name.
-func (v *pageView) Troubles() map[string]serverstate.Trouble {
-	return serverstate.Troubles(v.Snapshot, v.knownSessions())
+func (r *rack) shortenLabels() {
+	rows := make([]*hbasemodel.RegionServer, len(r.Tiles))
+	for i, t := range r.Tiles {
+		rows[i] = t.RegionServer
+	}
+	for i, label := range labels(rows) {
+		r.Tiles[i].Label, r.Wide = label, r.Wide || utf8.RuneCountInString(label) > maxNarrowRunes
+	}
 }
 
-// tiles returns the tiles of the live servers, followed by those of the missing ones.
-func (k cachedGrid) tiles() []tile {
+// tiles returns the tiles of the live servers, followed by those of the missing ones. link gives a server's page.
+func (k cachedGrid) tiles(link func(address string) string) []tile {
 	rows := slices.Clone(k.rows)
 	for _, l := range k.missing {
 		rows = append(rows, &hbasemodel.RegionServer{Name: l.Name, Server: l.Server})
 	}
-	label := labels(rows)
+	most := mostRequests(k.reports)
 	all := make([]tile, 0, len(rows))
 	for i, r := range rows {
-		t := tile{N: i, Name: r.Name, Label: label[i], Draining: r.Draining}
+		at := address(r)
+		t := tile{RegionServer: r, N: i, Label: at, Link: link(at)}
 		if i >= len(k.rows) {
-			l := k.missing[i-len(k.rows)]
-			if t.Left, t.Fate = l.Words(), l.Words(); l.Failed() {
-				t.Fate = "dead"
-			}
+			t.Left, t.Fate = fateOf(k.missing[i-len(k.rows)])
 		} else {
-			t.Trouble = string(k.troubles[r.Name])
+			t.Trouble = k.troubles[r.Name]
 			t.Meta = k.meta != nil && k.meta.Server == r.Server
-			if k.reports != nil && k.reports.Servers[r.Name].Requests != nil && t.Trouble == "" {
-				t.Requests = textfmt.Number(int(*k.reports.Servers[r.Name].Requests)) + " req/s"
+			if requests := loadOf(k.reports, r.Name).Requests; requests != nil && t.Trouble == "" {
+				t.Requests, t.Load = textfmt.Rate(*requests)+" req/s", loadLevel(*requests, most)
 			}
 			if n := r.Counted(k.census).Regions; n != nil {
 				t.Regions, t.Idle = textfmt.Count(*n, "region", "regions"), *n == 0
 			}
 		}
-		words := []string{address(r), t.Left, t.Trouble, t.Regions, t.Requests}
+		words := []string{at, t.Left, string(t.Trouble), t.Regions, t.Requests}
 		if t.Meta {
 			words = append(words, "hosts hbase:meta")
 		}
@@ -205,99 +235,63 @@ func (k cachedGrid) tiles() []tile {
 	return all
 }
 
-// labels returns a short, distinct label for each server. It omits a domain that all share, adds the port only if a
-// host has several servers, and uses the port alone if many servers share a single host.
-func labels(rows []*hbasemodel.RegionServer) []string {
-	if few := fewOnOneHost(rows); few != nil {
-		return few
+// fateOf returns why a server has left, and the class of its tile.
+func fateOf(l *hbasemodel.Leaver) (words, class string) {
+	switch {
+	case l.Exit == hbasemodel.ExitStopped:
+		class = "stopped"
+	case serverstate.Unplanned(l):
+		class = "dead"
+	default:
+		class = "exited"
 	}
-	hosts := map[string]int{}
-	domain, first := "", true
-	for _, r := range rows {
-		hosts[r.Server.Host]++
-		_, d, _ := strings.Cut(r.Server.Host, ".")
-		if first {
-			domain, first = d, false
-		}
-		if d != domain {
-			domain = ""
-		}
-	}
-	all := make([]string, 0, len(rows))
-	for _, r := range rows {
-		host := r.Server.Host
-		short := host
-		if domain != "" && !isIPv4(host) {
-			short = strings.TrimSuffix(host, "."+domain)
-		}
-		port := ":" + strconv.Itoa(int(r.Server.Port))
-		switch {
-		case host == "":
-			all = append(all, r.Name)
-		case hosts[host] == 1:
-			all = append(all, short)
-		case len(hosts) == 1:
-			all = append(all, port)
-		default:
-			all = append(all, short+port)
-		}
-	}
-	return fitted(all)
+	return l.Words(), class
 }
 
-// fewOnOneHost returns each host:port if a few servers share one host with a short name, as in a test cluster.
-// Otherwise it returns nil.
-func fewOnOneHost(rows []*hbasemodel.RegionServer) (all []string) {
-	for _, r := range rows {
-		if len(rows) < 2 || len(rows) > maxUngroupedTiles || r.Server.Host != rows[0].Server.Host ||
-			len(address(r)) > maxWideLabelRunes {
-			return nil
+// Classes returns the classes of the tile's element.
+func (t tile) Classes() string {
+	classes := "tile"
+	for _, c := range [...]struct {
+		has  bool
+		name string
+	}{
+		{t.Meta, "meta"}, {t.Draining, "draining"}, {t.Broken, "broken"}, {t.Idle, "idle"},
+		{t.Trouble != "", "troubled"}, {t.Fate != "", t.Fate}, {t.Load > 0, loadClasses[t.Load]},
+	} {
+		if c.has {
+			classes += " " + c.name
 		}
-		all = append(all, address(r))
 	}
-	return all
+	return classes
 }
 
-// isIPv4 reports whether a host is an IPv4 address, which has no domain to omit.
-func isIPv4(host string) bool { return strings.Trim(host, "0123456789.") == "" }
+// loadClasses are the CSS classes for the levels of load. The policy for content allows no inline style.
+var loadClasses = [...]string{"", "load1", "load2", "load3", "load4", "load5"}
 
-// maxLabelRunes is how many characters fit on a tile. maxWideLabelRunes applies if there are few tiles.
-const maxLabelRunes, maxWideLabelRunes = 13, 16
+// minFullLoad is the fewest requests per second that look like full load, so that an idle cluster looks idle.
+const minFullLoad = 100
 
-// fitted shortens labels that are too long for their tiles. Server names mostly differ at the end, so it drops the
-// common prefix first, and then the middle.
-func fitted(all []string) []string {
-	longest := 0
-	for _, label := range all {
-		longest = max(longest, len(label))
-	}
-	if longest <= maxLabelRunes {
-		return all
-	}
-	same := commonPrefixLen(all)
-	for i, label := range all {
-		if same > 0 {
-			label = "…" + label[same:]
-		}
-		if letters := []rune(label); len(letters) > maxLabelRunes {
-			const head = 4
-			label = string(letters[:head]) + "…" + string(letters[len(letters)-(maxLabelRunes-head-1):])
-		}
-		all[i] = label
-	}
-	return all
+// loadLevel returns an index of loadClasses for a number of requests per second. most is the highest such number.
+func loadLevel(requests, most float64) int {
+	return int(math.Round(requests / max(most, minFullLoad) * float64(len(loadClasses)-1)))
 }
 
-// commonPrefixLen returns the length of the labels' common prefix, up to and including its last separator.
-func commonPrefixLen(all []string) int {
-	if len(all) < 2 {
-		return 0
-	}
-	same := all[0]
-	for _, label := range all[1:] {
-		for !strings.HasPrefix(label, same) {
-			same = same[:len(same)-1]
+// mostRequests returns the requests per second of the busiest server. reports may be nil.
+func mostRequests(reports *hbasemodel.Reports) (most float64) {
+	if reports != nil {
+		for _, load := range reports.Servers {
+			if load.Requests != nil {
+				most = max(most, *load.Requests)
+			}
 		}
 	}
-	return strings.LastIndexAny(same, "-._") + 1
+	return most
+}
+
+// loadOf returns the load of the server with that full name, or the zero value. reports may be nil.
+func loadOf(reports *hbasemodel.Reports, server string) hbasemodel.Load {
+	if reports == nil {
+		return hbasemodel.Load{}
+	}
+	return reports.Servers[server]
 }

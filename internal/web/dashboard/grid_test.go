@@ -14,10 +14,10 @@ func TestLabelsFitAndStayDistinct(t *testing.T) {
 	for servers, want := range map[string]string{
 		"rs1.example,1,1 rs2.example,1,1":         "rs1 rs2",
 		"rs1.one.example,1,1 rs2.two.example,1,1": "rs1.….example rs2.….example",
-		"a,1,1 a,2,1": "a:1 a:2",
+		"a,1,1 a,2,1": ":1 :2",
 		"a-very-long-name,1,1 a-very-long-name,2,1": ":1 :2",
 		"a,1,1 a,2,1 b,1,1":                         "a:1 a:2 b",
-		"10.0.0.1,1,1 10.0.0.2,1,1":                 "10.0.0.1 10.0.0.2",
+		"10.0.0.1,1,1 10.0.0.2,1,1":                 "…1 …2",
 		"hbase-regionserver-01.hbase.prod.svc,1,1 hbase-regionserver-02.hbase.prod.svc,1,1": "…01 …02",
 		"ip-10-0-101-201.ec2.internal,1,1 ip-10-0-102-201.ec2.internal,1,1":                 "…101-201 …102-201",
 

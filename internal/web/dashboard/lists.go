@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/api/apitypes"
@@ -17,56 +16,12 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
-// This file supplies the rows of the cards that are lists: tables, replication, sessions, rules, servers, watches and
-// events.
-
-// Tables returns a page of the tables that match the name and state filters.
-func (v *pageView) Tables() part[*hbasemodel.Table] {
-	sought, state := v.sought(), v.Ask("state")
-	return partOf(v, "part", &v.Snapshot.Tables.View, func(t *hbasemodel.Table) bool {
-		return (state == "" || stateOf(t) == state) && contains(t.Name, sought)
-	})
-}
-
-// StateChoices returns the states to filter by. The chosen one is among them, even if no table has it any more.
-func (v *pageView) StateChoices() []stateCount {
-	all, chosen := v.TableCounts(), v.Ask("state")
-	if chosen != "" && !slices.ContainsFunc(all, func(c stateCount) bool { return c.State == chosen }) {
-		all = append(all, stateCount{State: chosen})
-	}
-	return all
-}
-
-func (v *pageView) Namespaces() part[*hbasemodel.Namespace] {
-	return partOf(v, "ns", v.Snapshot.Namespaces, nil)
-}
-
-func (v *pageView) Peers() part[*hbasemodel.Peer] {
-	return partOf(v, "peers", &v.Snapshot.Replication.Peers, nil)
-}
-
-// Queues returns a page of the replication queues that match the filters.
-func (v *pageView) Queues() part[*hbasemodel.Queue] {
-	sought, only := v.sought(), v.Ask("only")
-	return partOf(v, "part", &v.Snapshot.Replication.Queues, func(q *hbasemodel.Queue) bool {
-		switch {
-		case only == "orphans" && !q.Orphan, only == "unclaimed" && q.OwnerLives:
-			return false
-		}
-		return contains(q.Owner+"/"+q.Name, sought)
-	})
-}
-
-// latest returns the WAL from which entries were shipped most recently. wals must not be empty.
-func latest(wals []hbasemodel.WAL) hbasemodel.WAL {
-	return slices.MaxFunc(wals, func(a, b hbasemodel.WAL) int { return a.Origin.Mtime.Compare(b.Origin.Mtime) })
-}
+// This file supplies the rows of the cards that are lists: sessions, rules, watches and events.
 
 // roleCounts holds the number of sessions for each role.
 type roleCounts struct {
-	Completeness apitypes.Completeness
-	Total        int
-	Roles        []struct {
+	Total int
+	Roles []struct {
 		Role             hbasemodel.Role
 		Count, Connected int
 	}
@@ -78,7 +33,7 @@ func (v *pageView) Roles() (r roleCounts, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.Completeness, r.Total = all.Completeness, len(all.Rows)
+	r.Total = len(all.Rows)
 	roles := hbasemodel.AllRoles()
 	r.Roles = slices.Grow(r.Roles, len(roles))[:len(roles)]
 	for i, role := range roles {
@@ -165,48 +120,6 @@ func (v *pageView) Rules() []ruleRow {
 	return append(rows, v.memberRules()...)
 }
 
-// address returns a server's host:port, or its znode's name if that cannot be parsed.
-func address(r *hbasemodel.RegionServer) string {
-	if r.Server.Host == "" {
-		return r.Name
-	}
-	return r.Server.Address()
-}
-
-// serverRow is a region server with its session, if that is known. N is its index in the grid.
-type serverRow struct {
-	*hbasemodel.RegionServer
-	N       int
-	Session *hbasemodel.Session
-}
-
-// Servers returns a page of the region servers that match the filters.
-func (v *pageView) Servers() part[serverRow] {
-	all := v.Snapshot.RegionServers
-	place := make(map[*hbasemodel.RegionServer]int, len(all.Rows))
-	for i, r := range all.Rows {
-		place[r] = i
-	}
-	sought, only := v.sought(), v.Ask("only")
-	found := partOf(v, "part", all, func(r *hbasemodel.RegionServer) bool {
-		switch {
-		case only == "draining" && !r.Draining, only == "meta" && !r.CarriesMeta:
-			return false
-		}
-		return contains(r.Name+" "+r.Version, sought)
-	})
-	shown := make([]serverRow, 0, len(found.Rows))
-	for _, r := range found.Rows {
-		shown = append(shown, serverRow{r.Counted(v.Census()), place[r], v.Session(r.Session)})
-	}
-	return part[serverRow]{found.Keeping, shown, found.Paging}
-}
-
-// Draining returns a page of the servers that take no more regions.
-func (v *pageView) Draining() part[*hbasemodel.DrainingServer] {
-	return partOf(v, "draining", v.Snapshot.Draining, nil)
-}
-
 // watchesPerPage is how many rows a list of watches shows at once.
 const watchesPerPage = 20
 
@@ -273,12 +186,10 @@ func (v *pageView) Watchers() (*watchList, error) {
 }
 
 func (v *pageView) watchList(f hbasemodel.WatchFilter) (*watchList, error) {
-	fresh := func(context.Context) (*sync.Map, error) { return new(sync.Map), nil }
-	byFilter, _ := v.board.answers.watchers.get(v, sessionsMaxAge, fresh) // cannot fail
 	q := sourceapi.WatchQuery{WatchFilter: f, Limit: (v.pageNumber("watches") + 1) * watchesPerPage}
-	entry, _ := byFilter.LoadOrStore(fmt.Sprint(q), &cached[*monitor.Watchers]{})
+	entry := cachedFor[*monitor.Watchers](v, &v.board.answers.watchers, fmt.Sprint(q))
 	ask := func(ctx context.Context) (*monitor.Watchers, error) { return v.board.l.Watchers(ctx, q) }
-	w, err := asCardError(entry.(*cached[*monitor.Watchers]).get(v, sessionsMaxAge, ask))
+	w, err := asCardError(entry.get(v, sessionsMaxAge, ask))
 	if err != nil {
 		return nil, err
 	}

@@ -36,8 +36,8 @@ func TestLiveSendsWhatChanged(t *testing.T) {
 		to.read(t)
 		r.q.Write("/hbase/table/table00001", payload.Table{State: payload.TableDisabled}, 0)
 		r.pass(time.Second)
-		if got := sent(to.read(t)); len(got) != 1 || got["tables-brief"] != 1 {
-			t.Errorf("a table was disabled: sent %v", got)
+		if got := sent(to.read(t)); len(got) != 0 {
+			t.Errorf("a table was disabled, which the overview does not show: sent %v", got)
 		}
 		r.q.Leave("/hbase/rs/"+sourcetest.Server(7).String(), hbasemodel.Departure{
 			Cause: hbasemodel.CauseExpired, TimeoutMs: 10000, Heard: time.Now().Add(-12 * time.Second),
@@ -45,12 +45,12 @@ func TestLiveSendsWhatChanged(t *testing.T) {
 		r.pass(3 * time.Second)
 		messages := to.read(t)
 		got := sent(messages)
-		for _, card := range []string{"grid", "departures", "verdict"} {
+		for _, card := range []string{"grid", "verdict"} {
 			if got[card] == 0 {
 				t.Errorf("a server died: %s is not among %v", card, got)
 			}
 		}
-		for _, card := range []string{"master", "meta", "tables-brief", "replication-brief"} {
+		for _, card := range []string{"master", "census", "replication-brief", "quorum-brief"} {
 			if got[card] > 0 {
 				t.Errorf("a server died: sent %s too", card)
 			}
@@ -126,7 +126,7 @@ func TestHeartbeatsAreFigures(t *testing.T) {
 func TestLargeCardsAreHeldBack(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(2000, 1) }, func(r *rig) {
-		to, stop := r.listen(r.have(""), "")
+		to, stop := r.listen(r.have("servers"), "")
 		defer stop()
 		r.pass(10 * time.Second)
 		to.read(t)
@@ -143,7 +143,7 @@ func TestLargeCardsAreHeldBack(t *testing.T) {
 		if got["departures"] < 30 {
 			t.Errorf("the departures were sent %d times for 40", got["departures"])
 		}
-		if want := r.have("")[len("/live?page=&have="):]; want != messages[len(messages)-1].id {
+		if want := r.have("servers")[len("/live?page=servers&have="):]; want != messages[len(messages)-1].id {
 			t.Errorf("the reader is left with %s, not %s", messages[len(messages)-1].id, want)
 		}
 	})

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -27,13 +28,37 @@ func (v *pageView) allFindings() *doctor.Anomalies {
 	return &all
 }
 
-// MemberAlarm returns the worst finding about the quorum itself, which the other pages show in a banner, or nil.
+// MemberAlarm returns the worst finding about the quorum itself, or nil. Pages without a card about the quorum show
+// it in a banner.
 func (v *pageView) MemberAlarm() *doctor.Anomaly {
 	m := v.Members()
-	if m == nil || len(m.Problems) == 0 || m.Problems[0].Severity == doctor.Info || v.Page.path == "quorum" {
+	if m == nil || len(m.Problems) == 0 || m.Problems[0].Severity == doctor.Info {
 		return nil
 	}
 	return &m.Problems[0]
+}
+
+// ShowsQuorum reports whether one of the page's cards is about the quorum.
+func (v *pageView) ShowsQuorum() bool {
+	return slices.Contains(v.cards(), "quorum-brief") || slices.Contains(v.cards(), "members")
+}
+
+// dashboardLink is where a member's dashboard is. Local means that it listens only on its machine's loopback.
+type dashboardLink struct {
+	Member, Address string
+	Local           bool
+}
+
+// Dashboards returns the admin ports of the quorum's members, if there are several.
+func (v *pageView) Dashboards() (all []dashboardLink) {
+	if m := v.Members(); m != nil && len(m.Members) > 1 {
+		for _, member := range m.Members {
+			if at, err := netip.ParseAddrPort(member.AdminAddress); member.AdminAddress != "" {
+				all = append(all, dashboardLink{member.Name, member.AdminAddress, err == nil && at.Addr().IsLoopback()})
+			}
+		}
+	}
+	return all
 }
 
 // KnowsMembers reports whether the quorum records its own events.

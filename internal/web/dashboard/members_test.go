@@ -23,7 +23,8 @@ type oneDown struct{ monitor.PeerStatus }
 
 func (oneDown) Membership() *membership.Membership {
 	members := []membership.Member{
-		{Name: "a", Up: true, ClientAddress: "a:2181"}, {Name: "b", Up: true, ClientAddress: "b:2182"}, {Name: "c"},
+		{Name: "a", Up: true, ClientAddress: "a:2181", AdminAddress: "a:8080"},
+		{Name: "b", Up: true, ClientAddress: "b:2182", AdminAddress: "127.0.0.1:8080"}, {Name: "c"},
 	}
 	return &membership.Membership{Members: members}
 }
@@ -63,7 +64,8 @@ func TestProblemsIncludeTheQuorums(t *testing.T) {
 			if census == nil {
 				r.hides(path, `id="f-Q2-`, `class="badge`)
 			} else {
-				r.shows(path, `id="f-Q2-`, `class="badge warning"`)
+				r.shows(path, `id="f-Q2-`, `class="badge warning"`, `href="http://a:8080/">a</a>, `,
+					">b</a> (on its own machine).", `"sr"> warning<`)
 			}
 		}
 	}

@@ -5,42 +5,43 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/hbasemodel"
-	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/textfmt"
+	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
-	"github.com/hquorum/hquorum/internal/monitor/incident"
 	"github.com/hquorum/hquorum/internal/monitor/report"
 	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // This file supplies the data of the overview's cards. Some of them also appear on other pages.
 
-// fewRows is how many findings and departures the overview shows. Both have their own pages.
+// fewRows is how many further findings the overview shows.
 const fewRows = 4
 
-// masterCard holds the terms of the active master and its predecessors, and the backup masters.
-type masterCard struct {
-	Term    *hbasemodel.Term // the active master's; nil if it is not known
-	Past    []*hbasemodel.Term
-	Backups []*hbasemodel.Master
-	// Troubles holds why masters do not serve, by full server name.
-	Troubles map[string]serverstate.Trouble
+// Worst returns the finding that the verdict is about, or nil if there is none.
+func (v *pageView) Worst() *report.Problem {
+	if v.Verdict().Severity == "" || len(v.assessment().Rows) == 0 {
+		return nil
+	}
+	return &report.Problems(v.assessment().Rows)[0]
 }
 
-// Master returns the data of the card "master".
-func (v *pageView) Master() masterCard {
-	t := masterCard{Past: v.Snapshot.Terms.Rows, Troubles: serverstate.MasterTroubles(v.Snapshot, v.knownSessions())}
-	if len(t.Past) > 0 && t.Past[0].Until.IsZero() {
-		t.Term, t.Past = t.Past[0], t.Past[1:]
+// Cause explains the verdict's finding. For servers that are down, that is why the last of them left.
+func (v *pageView) Cause(worst *report.Problem) string {
+	text := details(worst.Anomaly)
+	if missing := v.missing(); text == "" && worst.Rule == "R13" && len(missing) > 0 {
+		return textfmt.Capitalize(causeOf(missing[0]).Rest(missing[0].Explanation)) + "."
 	}
-	t.Backups = slices.DeleteFunc(slices.Clone(v.Snapshot.Masters.Backups), func(m *hbasemodel.Master) bool {
-		return m.AlsoActive
-	})
-	return t
+	return text
+}
+
+// details returns what a finding's message says beyond its summary.
+func details(a doctor.Anomaly) string {
+	return strings.TrimLeft(strings.TrimPrefix(report.Message(a), a.Summary+"."), " ")
 }
 
 // findings holds the cluster's findings, and the rows that the page shows.
@@ -54,7 +55,7 @@ type findings struct {
 	Gaps            []doctor.Gap
 }
 
-// Findings returns the worst findings for the overview, and a page of findings elsewhere.
+// Findings returns a page of findings. The overview has no notices, and not the one that its verdict tells.
 func (v *pageView) Findings() findings {
 	a := v.allFindings()
 	f := findings{
@@ -63,67 +64,15 @@ func (v *pageView) Findings() findings {
 	}
 	f.Rules = len(doctor.Rules()) - f.Skipped
 	if v.Page.path == "" {
+		worst := cmp.Or(v.Worst(), &report.Problem{})
+		f.Problems = slices.DeleteFunc(f.Problems, func(p report.Problem) bool {
+			return p.Severity == doctor.Info || p.Rule == worst.Rule && p.Subject == worst.Subject
+		})
 		f.Shown = f.Problems[:min(len(f.Problems), fewRows)]
 	} else {
 		f.Shown, f.Paging = paged(v, "part", f.Problems, nil)
 	}
 	return f
-}
-
-// Departures returns groups of servers that left together: the latest ones on the overview, only region servers on
-// their page, and all on the timeline.
-func (v *pageView) Departures() part[*apitypes.Loss] {
-	all := v.Snapshot.Departures
-	departed := all.Rows
-	if sought := v.sought(); v.Page.path == "servers" {
-		departed = slices.DeleteFunc(slices.Clone(departed), func(l *hbasemodel.Leaver) bool {
-			return l.Role != hbasemodel.RoleRegionServer || !contains(l.Name, sought)
-		})
-	}
-	losses := incident.Losses(v.Snapshot, departed, v.knownSessions())
-	if v.Page.path == "" {
-		return part[*apitypes.Loss]{Keeping: all.Keeping, Rows: losses[:min(len(losses), fewRows)]}
-	}
-	rows, p := pagedBy(v, "left", 2*fewRows, losses, nil)
-	return part[*apitypes.Loss]{all.Keeping, rows, p}
-}
-
-// stateCount is how many tables are in a state.
-type stateCount struct {
-	State string
-	Count int
-}
-
-// stateOf returns a table's state, as the page shows it and the filter matches it.
-func stateOf(t *hbasemodel.Table) string {
-	if t.Origin.Err != nil {
-		return "unreadable"
-	}
-	return t.State.String()
-}
-
-// TableCounts counts the tables by state, the most frequent state first.
-func (v *pageView) TableCounts() []stateCount {
-	counts := map[string]int{}
-	for _, t := range v.Snapshot.Tables.Rows {
-		counts[stateOf(t)]++
-	}
-	all := make([]stateCount, 0, len(counts))
-	for _, state := range slices.Sorted(maps.Keys(counts)) {
-		all = append(all, stateCount{state, counts[state]})
-	}
-	slices.SortStableFunc(all, func(a, b stateCount) int { return cmp.Compare(b.Count, a.Count) })
-	return all
-}
-
-// IdleTables returns the tables that are not enabled, or whose state is unreadable.
-func (v *pageView) IdleTables() (idle []*hbasemodel.Table) {
-	for _, t := range v.Snapshot.Tables.Rows {
-		if t.State != payload.TableEnabled || t.Origin.Err != nil {
-			idle = append(idle, t)
-		}
-	}
-	return idle
 }
 
 // Unread describes what ACLs hide, or returns "".
@@ -132,16 +81,6 @@ func (v *pageView) Unread() string {
 		return cmp.Or(serverstate.DescribeUnread(c), v.State.Hidden)
 	}
 	return v.State.Hidden
-}
-
-// Unclaimed counts the replication queues of dead servers.
-func (v *pageView) Unclaimed() (n int) {
-	for _, q := range v.Snapshot.Replication.Queues.Rows {
-		if !q.OwnerLives {
-			n++
-		}
-	}
-	return n
 }
 
 // Switches returns the master's switches that are unreadable or off. All are on by default.
@@ -159,7 +98,21 @@ func (v *pageView) isEmpty(card string) bool {
 		return len(s.Departures.Rows) == 0
 	case "draining":
 		return len(s.Draining.Rows) == 0
-	case "replication-brief", "queues":
+	case "anomalies":
+		return len(v.Findings().Shown) == 0
+	case "predecessors":
+		return len(v.predecessors()) == 0
+	case "server-regions":
+		return v.liveRegionServer() == nil
+	case "spread":
+		return v.Reports() == nil || v.Reports().Tables[v.TableName()].Regions == 0
+	case "roles", "watches": // the card "sessions" says why
+		all, err := v.sessions()
+		return err == nil && !all.Told
+	case "traffic":
+		traffic, err := v.Traffic()
+		return err == nil && !traffic.Told
+	case "queues":
 		return len(s.Replication.Peers.Rows)+len(s.Replication.Queues.Rows) == 0
 	case "changes", "watchers":
 		_, err := v.read(v.ZnodePath())
@@ -173,18 +126,6 @@ func (v *pageView) isEmpty(card string) bool {
 	return false
 }
 
-// SinceLoss returns the shortest preset period of the incident page that includes the latest departure, or the longest
-// if none does.
-func (v *pageView) SinceLoss() string {
-	if v.now.Sub(v.Snapshot.Departures.Rows[0].Left) < 30*time.Minute {
-		return "1h"
-	}
-	if v.now.Sub(v.Snapshot.Departures.Rows[0].Left) > 23*time.Hour {
-		return "168h"
-	}
-	return "24h"
-}
-
 // Census returns the latest region counts, or nil if they are out of date.
 func (v *pageView) Census() *hbasemodel.Census {
 	if v.Verdict().Regions == nil {
@@ -193,53 +134,99 @@ func (v *pageView) Census() *hbasemodel.Census {
 	return v.Snapshot.Probes.CurrentCensus(v.now)
 }
 
-// RegionStates counts the regions by state. It returns nil if they were not checked.
+// RegionStates counts the regions in each state that has any. The count of open ones is always there, and is first. It
+// returns nil if they were not checked.
 func (v *pageView) RegionStates() []report.RegionState {
-	return report.RegionStates(v.Verdict().Regions)
+	return slices.DeleteFunc(report.RegionStates(v.Verdict().Regions), func(s report.RegionState) bool {
+		return s.Count == 0 && s.Severity != ""
+	})
 }
 
-var faultWords = map[hbasemodel.RegionFault]string{
-	hbasemodel.RegionInTransition: "in transition",
-	hbasemodel.RegionOnDeadServer: "on a dead server",
-	hbasemodel.RegionNotServed:    "not served",
-	hbasemodel.RegionNotOpen:      "not open",
-	hbasemodel.RegionMissing:      "missing from hbase:meta",
+// RegionsLevel returns the class of the line about regions.
+func (v *pageView) RegionsLevel() string {
+	level := "good"
+	if v.Verdict().Unchecked != "" {
+		level = "unknown"
+	}
+	for _, s := range v.RegionStates() { // the worst last
+		if s.Severity == doctor.Critical || s.Severity != "" && len(v.Snapshot.Probes.Census.Unavailable) > 0 {
+			level = string(s.Severity)
+		}
+	}
+	if v.ClosedMeta() != nil {
+		return "critical"
+	}
+	return level
 }
 
-// describeFault returns the label for the reason why regions are unavailable.
-func describeFault(f hbasemodel.RegionFault) string { return cmp.Or(faultWords[f], string(f)) }
+// ClosedMeta returns the location of hbase:meta if a running HBase does not serve it, and otherwise nil.
+func (v *pageView) ClosedMeta() *hbasemodel.MetaLocation {
+	if m := serverstate.Meta(v.Snapshot); m != nil && v.Snapshot.Cluster.Up && !serverstate.Serves(m) {
+		return m
+	}
+	return nil
+}
 
-// RegionsOf returns labels for the state of a table's regions. It returns nil for a table that is not enabled.
-func (v *pageView) RegionsOf(t *hbasemodel.Table) (all []cause) {
-	census := v.Census()
-	switch {
-	case t.State != payload.TableEnabled || t.Origin.Err != nil:
-		return nil
-	case census == nil || t.Since.After(census.At):
-		return []cause{{"not checked", "unknown"}}
-	}
-	troubled := len(census.Unavailable)+len(v.Snapshot.Probes.Faults) > 0
-	if m := v.board.l.Model(); troubled && m.IsPublic() && m.Secrecy(v.Cluster).Answers { // it may be this table
-		return []cause{{"hidden", "unknown"}}
-	}
-	for _, g := range census.Unavailable {
-		if g.Table != t.Name {
-			continue
+// TotalRequests returns the requests per second of all region servers, or nil if they are not known.
+func (v *pageView) TotalRequests() (sum *float64) {
+	for _, r := range v.Snapshot.RegionServers.Rows {
+		if n := loadOf(v.Reports(), r.Name).Requests; n != nil {
+			sum = cmp.Or(sum, new(0.0))
+			*sum += *n
 		}
-		state := cause{textfmt.Number(g.Count) + " " + describeFault(g.Fault), "critical"}
-		if g.Fault == hbasemodel.RegionInTransition {
-			state.Class = "warning"
+	}
+	return sum
+}
+
+// lastHour is the strip of the verdict. It has the worst verdict of each minute.
+type lastHour struct {
+	Minutes [60]report.Mark
+	// Trouble is the start of the last minute with a warning or worse, or zero.
+	Trouble time.Time
+	// Watched counts the minutes that have a verdict.
+	Watched int
+}
+
+// LastHour returns the strip that ends with the current minute.
+func (v *pageView) LastHour() (h lastHour) {
+	from := v.now.Truncate(time.Minute).Add(time.Minute - time.Hour)
+	periods := slices.DeleteFunc(slices.Clone(v.board.l.Verdicts(v.Cluster)), func(p apitypes.Period) bool {
+		return p.Until.Before(from)
+	})
+	for _, m := range report.Marks { // the most important last
+		for _, p := range periods {
+			if p.State != string(m.State) {
+				continue
+			}
+			last := min(int(p.Until.Sub(from)/time.Minute), len(h.Minutes)-1)
+			for i := max(int(p.From.Sub(from)/time.Minute), 0); i <= last; i++ {
+				h.Minutes[i] = m
+			}
 		}
-		all = append(all, state)
 	}
-	unreadable := func(f hbasemodel.ServerFault) bool { return f.Table == t.Name && f.Kind == hbasemodel.ReadsFail }
-	switch {
-	case slices.ContainsFunc(v.Snapshot.Probes.Faults, unreadable):
-		return append(all, cause{"reads fail", "critical"})
-	case all != nil:
-		return all
-	case v.Verdict().Unchecked != "":
-		return []cause{{"not fully checked", "unknown"}}
+	for i, m := range h.Minutes {
+		if m.State != "" {
+			h.Watched++
+		}
+		if m.State == monitor.Warning || m.State == monitor.Critical {
+			h.Trouble = from.Add(time.Duration(i) * time.Minute)
+		}
 	}
-	return []cause{{"open", "good"}}
+	return h
+}
+
+// AllClusters returns a view of each HBase cluster's overview, the worst first.
+func (v *pageView) AllClusters() (all []*pageView) {
+	for _, c := range hbasemodel.WithoutJobs(v.Clusters) {
+		query := maps.Clone(v.query)
+		query.Set("cluster", c.Parent)
+		if one := v.board.view(v.ctx, v.Page, query); one.Cluster == c.Parent { // otherwise it has just been removed
+			all = append(all, one)
+		}
+	}
+	rank := func(v *pageView) int {
+		return slices.Index([]string{"critical", "warning", "unknown", "good"}, v.Level())
+	}
+	slices.SortStableFunc(all, func(a, b *pageView) int { return rank(a) - rank(b) })
+	return all
 }

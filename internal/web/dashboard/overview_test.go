@@ -12,7 +12,7 @@ import (
 
 func TestOverviewShowsTheLoss(t *testing.T) {
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(3, 1) }, func(r *rig) {
-		r.shows("/", `"answer unknown"`, "3 region servers up")
+		r.shows("/", `"answer unknown"`, ">3 up<")
 		r.hides("/", "epoch", "0x10001")
 		r.shows("/timeline", "epoch", "0x10001")
 		for _, n := range []int{1, 2} {
@@ -20,7 +20,8 @@ func TestOverviewShowsTheLoss(t *testing.T) {
 			r.q.Leave("/hbase/rs/"+sourcetest.Server(n).String(), crash)
 		}
 		r.pass(time.Second)
-		r.shows("/", "1 of 3 region servers up", "rs0001.dc1.example:16020, crashed", "still down")
+		r.shows("/", "1 of 3 up · crashed: 2", "rs0001.dc1.example:16020, crashed")
+		r.shows("/servers", "still down")
 		r.hides("/", `"answer good"`, `"answer unknown"`, "No problems found")
 		for _, page := range []string{"/", "/servers", "/timeline", "/incident"} {
 			r.shows(page, "crashed")
@@ -61,18 +62,19 @@ func TestZoomTakesAnyAddress(t *testing.T) {
 }
 
 func TestMastersAreNamedWithTheirTroubles(t *testing.T) {
-	const paused = ` <span class="state bad"><span class="sign critical" aria-hidden="true"></span>paused`
-	active, backup := "Active master <b>m1.dc1.example:16000</b>", "Backup master <b>m2.dc1.example:16000</b>"
+	const paused = " <span>paused</span>"
+	active, backup := `</time></span></span>`, "<b>m2.dc1.example:16000</b> <small><span>backup</span>"
 	staged(t, func(q *sourcetest.Quorum) { q.Cluster(1, 0) }, func(r *rig) {
-		r.shows("/", active, backup)
+		r.shows("/", "<b>m1.dc1.example:16000</b> <small><span>active for", backup)
 		r.hides("/", paused)
 		r.q.Meet(hbasemodel.Session{ID: sourcetest.MasterSession, Paused: true})
 		r.pass(3 * time.Second)
-		r.shows("/", active+paused, `<p class="big">m1.dc1.example:16000`+paused)
+		r.shows("/", active+paused, `"tile active troubled"`)
 		r.hides("/", backup+paused)
 		r.q.Meet(hbasemodel.Session{ID: sourcetest.MasterSession + 1, Paused: true})
 		r.pass(3 * time.Second)
-		r.shows("/", backup+paused, "m2.dc1.example:16000"+paused)
+		r.shows("/", backup+paused)
+		r.shows("/server?name=m2.dc1.example:16000", "Backup master", "paused")
 	})
 }
 
@@ -101,16 +103,18 @@ func (r *rig) probe(change func(*hbasemodel.Probes)) {
 
 func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 	staged(t, threeServers, func(r *rig) {
-		r.shows("/", "Not checked")
+		r.shows("/", "not checked")
 		r.hides("/", "Procedures", "Servers that left", "Peers and queues", "balancer", "req/s")
 		r.hides("/", "0 regions", "had none", "answer good")
 
 		r.probe(func(*hbasemodel.Probes) {})
 		r.shows("/", "answer good", "<b>1,201</b> open", ">1 region<", `"tile idle"`)
-		r.shows("/servers", `"Regions"> 1,200 <`, `"Regions"> 0 <`)
+		r.shows("/servers", `"Regions" class="number">1,200<`, `"Regions" class="number">0<`)
 
 		r.probe(func(p *hbasemodel.Probes) { p.FaultsOmitted = "failing calls on <rs1>" })
-		r.shows("/", "answer good", "Not checked: failing calls on &lt;rs1&gt;")
+		r.shows("/", "answer good")
+		r.hides("/", "failing calls")
+		r.shows("/doctor", "Not checked: failing calls on &lt;rs1&gt;")
 
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 1
@@ -118,7 +122,7 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 				{Table: "k", Fault: hbasemodel.RegionNotOpen, Count: 1, Names: []string{"all rows"}},
 			}
 		})
-		r.shows("/", "Some rows of table k are offline", "1 range of rows of table <b>k</b>: not open")
+		r.shows("/", "Some rows of table k are offline", `1 range of rows of <a href="table?name=k">k</a>: not open`)
 
 		r.probe(func(p *hbasemodel.Probes) {
 			p.Census.Counts.Offline = 6
@@ -130,8 +134,8 @@ func TestOverviewSaysOnlyWhatHBaseAnswered(t *testing.T) {
 				Count: 1, Rows: []hbasemodel.MasterProcedure{{ID: 7, Class: "<Stuck>", State: "WAITING"}},
 			}
 		})
-		r.shows("/", "<b>6</b> offline", "6 regions of table <b>k</b>", `"tile troubled"`, "&lt;Stuck&gt; 7",
-			"The master had 1 unfinished procedure")
+		r.shows("/", "<b>6</b> offline", `6 regions of <a href="table?name=k">`, `"tile troubled"`,
+			"&lt;Stuck&gt; 7", "The master had 1 unfinished procedure")
 
 		r.pass(time.Minute)
 		r.hides("/", "<b>1,201</b>", "1,200 regions")
@@ -145,7 +149,8 @@ func TestAbortIsAlarmingAndStaysText(t *testing.T) {
 		})
 		r.q.Leave("/hbase/rs/"+sourcetest.Server(2).String(), hbasemodel.Departure{Cause: hbasemodel.CauseWithdrawn})
 		r.pass(time.Second)
-		r.shows("/", `"tile dead"`, `"tile exited"`, `"cause critical"`, "see its log")
+		r.shows("/", `"tile dead"`, `"tile exited"`)
+		r.shows("/servers", `"cause critical"`, "see its log")
 		for _, page := range []string{"/", "/servers", "/timeline", "/incident"} {
 			r.shows(page, "aborted", "&lt;img src=x&gt; in log roller")
 			r.hides(page, "<img", ">aborted: ")
@@ -172,8 +177,8 @@ func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
 		r.hides(page, green)
 		on := map[string]bool{"split": false, "merge": true}
 		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: on})
-		r.shows("/", "split:")
-		r.hides("/", "merge:")
+		r.shows("/", "<dt>split</dt>")
+		r.hides("/", "<dt>merge</dt>")
 	})
 }
 
@@ -222,7 +227,7 @@ func TestProbablyDeadServerIsNotUp(t *testing.T) {
 			ID: sourcetest.ServerSession + 1, Heard: time.Now(), Unreachable: []string{"10.0.0.1:16020"},
 		})
 		r.pass(5 * time.Second)
-		r.shows("/", "2 of 3 region servers up", "2 up, 1 probably dead<")
+		r.shows("/", "2 of 3 up · probably dead: 1<")
 	})
 }
 
@@ -253,12 +258,13 @@ func TestHBase3TablesAndQueuesComeFromTheMaster(t *testing.T) {
 			}},
 		})
 		r.l.Reevaluate()
-		r.shows("/", "<b>2</b> tables", "ready after 24 s", "7 WALs", "</span>off</span>")
+		r.shows("/", "<b>2</b> tables", "</span>off</span>")
+		r.shows("/server?name=m1.dc1.example:16000", "ready after 24 s")
 		r.hides("/", "normalizer")
-		r.shows("/", "0 of 1 region server up, 1 not answering")
+		r.shows("/", "0 of 1 up · does not answer: 1")
 		r.shows("/timeline", "ready after 24 s")
 		r.shows("/tables", "orders", "DISABLED", "default")
-		r.shows("/replication", "9 s behind")
+		r.shows("/replication", "9 s behind", `"WALs">7<`)
 		for _, page := range []string{"/", "/tables", "/replication"} {
 			r.hides(page, `path="`, "out of date")
 			sound(t, page, r.page(page))

@@ -18,7 +18,6 @@ import (
 type page struct {
 	path  string // relative to the dashboard's root; "" for the overview
 	title string
-	short string // the title on a phone
 	key   string // the keyboard shortcut, typed after g
 	// cards are the ids of the page's parts, which are also the names of their templates.
 	cards []string
@@ -40,58 +39,66 @@ const (
 )
 
 var pages = []*page{
-	{path: "", title: "Overview", short: "Overview", key: "o", refresh: fastInterval, cards: []string{
-		"verdict", "census", "meta", "anomalies", "grid", "departures", "master", "work", "replication-brief",
-		"tables-brief", "facts",
+	{path: "", title: "Overview", key: "o", refresh: fastInterval, cards: []string{
+		"verdict", "master", "grid", "census", "replication-brief", "quorum-brief", "last-hour", "anomalies", "work",
+		"facts",
 	}},
 	{
-		path: "servers", title: "Region servers", short: "Servers", key: "r", refresh: fastInterval,
-		cards: []string{"grid", "departures", "draining", "servers"},
+		path: "servers", title: "Region servers", key: "r", refresh: fastInterval,
+		cards: []string{"grid", "servers", "draining", "departures"},
 	},
 	{
-		path: "incident", title: "Incident", short: "Incident", key: "i", refresh: slowInterval,
+		path: "incident", title: "Incident", key: "i", refresh: slowInterval,
 		cards: []string{"period", "incident"},
 	},
 	{
-		path: "timeline", title: "Timeline", short: "Timeline", key: "t", refresh: slowInterval,
+		path: "timeline", title: "Timeline", key: "t", refresh: slowInterval,
 		cards: []string{"chart", "events", "terms", "departures"},
 	},
 	{
-		path: "tables", title: "Tables", short: "Tables", key: "b", refresh: slowInterval,
+		path: "tables", title: "Tables", key: "b", refresh: slowInterval,
 		cards: []string{"tables", "namespaces"},
 	},
 	{
-		path: "replication", title: "Replication", short: "Replication", key: "p", refresh: slowInterval,
+		path: "replication", title: "Replication", key: "p", refresh: slowInterval,
 		cards: []string{"peers", "queues"},
 	},
 	{
-		path: "sessions", title: "Sessions", short: "Sessions", key: "s", refresh: fastInterval, quorumWide: true,
+		path: "sessions", title: "Sessions", key: "s", refresh: fastInterval, quorumWide: true,
 		cards: []string{"roles", "sessions", "watches", "traffic"},
 	},
 	{
-		path: "quorum", title: "Quorum", short: "Quorum", key: "q", refresh: fastInterval, quorumWide: true,
+		path: "quorum", title: "Quorum", key: "q", refresh: fastInterval, quorumWide: true,
 		cards: []string{"members", "member-events"},
 	},
 	{
-		path: "doctor", title: "Doctor", short: "Doctor", key: "d", refresh: slowInterval,
+		path: "doctor", title: "Doctor", key: "d", refresh: slowInterval,
 		cards: []string{"findings", "rules", "sizes"},
 	},
 	{
-		path: "znodes", title: "Znodes", short: "Znodes", key: "z", refresh: fastInterval, quorumWide: true,
+		path: "znodes", title: "Znodes", key: "z", refresh: fastInterval, quorumWide: true,
 		cards: []string{"tree", "znode", "changes", "watchers"},
 	},
 	{
-		path: "others", title: "Other applications", short: "Others", key: "h", refresh: slowInterval, quorumWide: true,
+		path: "others", title: "Other applications", key: "h", refresh: slowInterval, quorumWide: true,
 		cards: []string{"others"},
 	},
-	{path: "table", title: "Table", parent: "tables", refresh: slowInterval, cards: []string{"schema", "regions"}},
+	{
+		path: "table", title: "Table", parent: "tables", refresh: slowInterval,
+		cards: []string{"spread", "schema", "regions"},
+	},
+	{
+		path: "server", title: "Server", parent: "servers", refresh: fastInterval,
+		cards: []string{"server", "server-regions", "predecessors"},
+	},
 }
 
 // headings holds the heading that a card gets if its query to the quorum fails.
 var headings = map[string]string{
 	"roles": "Sessions by role", "sessions": "Sessions", "watches": "Watches", "traffic": "Unusual clients",
 	"tree": "Tree", "others": "Other applications",
-	"incident": "Incident", "changes": "Changes", "watchers": "Watchers",
+	"incident": "Incident", "changes": "Changes", "watchers": "Watchers", "server-regions": "Regions",
+	"spread": "Servers",
 }
 
 // notFound is shown for an unknown URL, noTable for an unknown table, and noMoment for a moment without data.
@@ -122,8 +129,11 @@ var (
 	emptyCards   = []string{"empty", "roles"}
 )
 
+// allClustersCards are the front page of a quorum with several HBase clusters.
+var allClustersCards = []string{"clusters", "quorum-brief"}
+
 // commonCards are the cards that every page has, in their order on the page.
-var commonCards = []string{"nav", "headline", "state"}
+var commonCards = []string{"nav", "headline", "state", "other-dashboards"}
 
 // pageAt returns the page with the given path, or nil.
 func pageAt(path string) *page {

@@ -54,9 +54,9 @@ func TestPagesOfRecordedClusters(t *testing.T) {
 	for version, texts := range map[string]map[string][]string{
 		"1.7.2": {
 			"/": {"localhost:34279", "1.7.2", "hbase:meta"}, "/servers": {"localhost:39815"},
-			"/tables": {"HBase 1.x keeps the table states here", "DISABLED"}, "/replication": {"127.0.0.1:31680:/hbase2"},
+			"/tables": {"DISABLED"}, "/replication": {"127.0.0.1:31680:/hbase2"},
 		},
-		"2.2.3":  {"/": {"2.2.3", "draining"}, "/tables": {"A mirror"}, "/replication": {"peer2", "DISABLED"}},
+		"2.2.3":  {"/": {"2.2.3", "draining"}, "/tables": {"hbase:meta"}, "/replication": {"peer2", ">disabled"}},
 		"2.4.18": {"/": {"2.4.18"}, "/tables": {"hbase:labels"}},
 		"2.6.4": {
 			"/":       {"2.6.4"},

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hquorum/hquorum/api/apitypes"
@@ -16,6 +17,7 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor"
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/monitor/report"
+	"github.com/hquorum/hquorum/internal/monitor/serverstate"
 )
 
 // This file holds pageView, the data of one request, with the methods that all pages share: links, the header, and the
@@ -48,6 +50,9 @@ type pageView struct {
 	lookup    *lookup           // nil until it is needed
 	assessed  *doctor.Anomalies // nil until it is needed
 	members   *apitypes.Members // nil until it is needed
+	// troubles and missing compute their results once, so that all cards of a page agree.
+	troubles func() map[string]serverstate.Trouble
+	missing  func() []*hbasemodel.Leaver
 	// shownSessions are the rows of the sessions card, in order.
 	shownSessions []*hbasemodel.Session
 }
@@ -74,6 +79,10 @@ func (b *board) view(ctx context.Context, p *page, query url.Values) *pageView {
 			v.Cluster = ""
 		}
 	}
+	v.troubles = sync.OnceValue(func() map[string]serverstate.Trouble {
+		return serverstate.Troubles(v.Snapshot, v.knownSessions())
+	})
+	v.missing = sync.OnceValue(func() []*hbasemodel.Leaver { return serverstate.Missing(v.Snapshot, v.now) })
 	hbases := len(hbasemodel.WithoutJobs(v.Clusters)) // they come first
 	v.Clusters = append(v.Clusters[:hbases], slices.DeleteFunc(v.Clusters[hbases:], v.isEndedJob)...)
 	return v
@@ -92,6 +101,8 @@ func (v *pageView) knows(parent string) bool {
 // cards returns the names of the cards in the page's main part.
 func (v *pageView) cards() []string {
 	switch {
+	case v.ShowsAll():
+		return allClustersCards
 	case v.Snapshot != nil && v.Snapshot.Cluster.Deleted() && v.Page.path == "":
 		return deletedCards
 	case v.Snapshot != nil || v.Page.quorumWide:
@@ -102,6 +113,17 @@ func (v *pageView) cards() []string {
 		return emptyCards
 	}
 }
+
+// ShowsAll reports whether the page is the front page of a quorum with several HBase clusters.
+func (v *pageView) ShowsAll() bool {
+	return v.Page.path == "" && v.SeveralHBases() && !v.knows(v.Ask("cluster"))
+}
+
+// SeveralHBases reports whether there is more than one cluster, without counting jobs.
+func (v *pageView) SeveralHBases() bool { return len(hbasemodel.WithoutJobs(v.Clusters)) > 1 }
+
+// Home returns a link to the front page.
+func (v *pageView) Home() string { return v.link("", url.Values{}) }
 
 // To returns a link to a page of the same cluster. pairs are the names and values of further parameters.
 func (v *pageView) To(path string, pairs ...any) string {
@@ -148,7 +170,7 @@ func addressOf(path string) string {
 func (v *pageView) Live() string {
 	q := maps.Clone(v.query)
 	q.Set("page", v.Page.path)
-	if v.Cluster != "" && v.Snapshot.Cluster.HasHBase() { // stay with this HBase, even if another appears
+	if v.Cluster != "" && v.Snapshot.Cluster.HasHBase() && v.Page.path != "" { // even if another HBase appears
 		q.Set("cluster", v.Cluster)
 	}
 	return "live?" + q.Encode()
@@ -166,9 +188,21 @@ func (v *pageView) Several() bool { return len(v.Clusters) > 1 }
 // Now returns the server's time, in milliseconds since the Unix epoch.
 func (v *pageView) Now() int64 { return v.now.UnixMilli() }
 
-// Path returns the page's path or, for a subpage, the path of the page above. Title returns the page's title.
-func (v *pageView) Path() string  { return cmp.Or(v.Page.parent, v.Page.path) }
-func (v *pageView) Title() string { return v.Page.title }
+// Path returns the page's path or, for a subpage, the path of the page above.
+func (v *pageView) Path() string { return cmp.Or(v.Page.parent, v.Page.path) }
+
+// Title returns the page's title. That of a server's or a table's page is the name.
+func (v *pageView) Title() string {
+	switch {
+	case v.ShowsAll():
+		return "Clusters"
+	case v.Page.path == "server":
+		return cmp.Or(v.ServerAddress(), v.Page.title)
+	case v.Page.path == "table":
+		return cmp.Or(v.TableName(), v.Page.title)
+	}
+	return v.Page.title
+}
 
 // Class names the page's layout.
 func (v *pageView) Class() string { return cmp.Or(v.Page.path, "overview") }
@@ -208,14 +242,14 @@ func (v *pageView) IsPast() bool {
 }
 
 // navLink is an entry of the menu.
-type navLink struct{ Path, Name, Short, Key string }
+type navLink struct{ Path, Name, Key string }
 
 // Ways returns the entries of the menu.
 func (v *pageView) Ways() []navLink {
 	all := make([]navLink, 0, len(pages))
 	for _, p := range pages {
 		if p.parent == "" {
-			all = append(all, navLink{p.path, p.title, p.short, p.key})
+			all = append(all, navLink{p.path, p.title, p.key})
 		}
 	}
 	return all
@@ -243,7 +277,7 @@ func (v *pageView) Blind() bool { return v.Gone() || v.State.Stale }
 
 // Headline returns the cluster that the page is about, or nil.
 func (v *pageView) Headline() *hbasemodel.Cluster {
-	if v.Snapshot == nil || v.Page.quorumWide {
+	if v.Snapshot == nil || v.Page.quorumWide || v.ShowsAll() {
 		return nil
 	}
 	return v.Snapshot.Cluster
@@ -257,6 +291,21 @@ func (v *pageView) assessment() *doctor.Anomalies {
 	}
 	return v.assessed
 }
+
+// Troubles returns a short reason for each live region server that does not serve, by full server name.
+func (v *pageView) Troubles() map[string]serverstate.Trouble { return v.troubles() }
+
+// Reports returns what the region servers have reported to the master, or nil if that is not known.
+func (v *pageView) Reports() *hbasemodel.Reports { return v.Snapshot.Probes.CurrentReports(v.now) }
+
+// bound passes a value to a template together with the page.
+type bound struct {
+	*pageView
+	Value any
+}
+
+// Bind returns the argument for a template that needs a value and the page.
+func (v *pageView) Bind(value any) bound { return bound{v, value} }
 
 // Verdict returns the doctor's verdict on the cluster.
 func (v *pageView) Verdict() doctor.Verdict { return v.assessment().Verdict }

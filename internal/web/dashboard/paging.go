@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -82,6 +83,15 @@ type part[R any] struct {
 func partOf[R any](v *pageView, name string, all *hbasemodel.View[R], matches func(*R) bool) part[*R] {
 	rows, p := paged(v, name, all.Rows, matches)
 	return part[*R]{all.Keeping, rows, p}
+}
+
+// firstThose returns the rows that are wanted, followed by the others. It does not change rows.
+func firstThose[R any](rows []R, wanted func(R) bool) []R {
+	if !slices.ContainsFunc(rows, wanted) {
+		return rows
+	}
+	unwanted := func(r R) bool { return !wanted(r) }
+	return append(slices.DeleteFunc(slices.Clone(rows), unwanted), slices.DeleteFunc(slices.Clone(rows), wanted)...)
 }
 
 // with gives a link to this page with one parameter changed.

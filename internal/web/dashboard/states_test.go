@@ -73,8 +73,10 @@ func TestUntoldSessions(t *testing.T) {
 		q.Cluster(3, 1)
 		q.Conceal(fmt.Errorf("%w: a ZooKeeper says that to its operators alone", hbasemodel.ErrNotTold))
 	}, func(r *rig) {
-		r.shows("/", "rs0001", "Heartbeats are not available", "to its operators alone")
-		r.shows("/sessions", "to its operators alone")
+		r.shows("/servers", "rs0001", "Heartbeats are not available", "to its operators alone")
+		if got := strings.Count(r.page("/sessions"), "to its operators alone"); got != 1 {
+			t.Errorf("got the reason %d times on /sessions, want it once", got)
+		}
 		to, stop := r.listen("/live?page=", "")
 		defer stop()
 		r.pass(5 * time.Second)
@@ -121,7 +123,14 @@ func TestLongLists(t *testing.T) {
 		}
 		r.shows("/tables", "1–50 of 20,001")
 		r.shows("/tables?q=table1234&part=0", "10 of 20,001 match")
-		r.shows("/znodes?path=/hbase/table", "more: filter to find them")
+		r.shows("/znodes?path=/hbase/table", "1–200 of 20,001", "part=1")
+		const third = "znodes?in=%2Fhbase%2Ftable&amp;part=2&amp;path=%2Fhbase%2Ftable%2Ftable00450"
+		r.shows("/znodes?path=/hbase/table&part=2", "401–600 of 20,001", third)
+		r.shows("/"+strings.ReplaceAll(third, "&amp;", "&"), "401–600 of 20,001", ">table00451<", "table table00450")
+		r.hides("/znodes?path=/hbase/table&part=2", ">table00000<")
+		for _, typed := range []string{"/hbase/table/table00007/", "hbase/table/table00007"} {
+			r.shows("/znodes?path="+typed, "table table00007")
+		}
 		r.shows("/znodes?path=/hbase/table&q=table19999", ">table19999<")
 		r.shows("/znodes?path=/hbase/table/table19999", ">table19999<", "table table19999")
 		if n := strings.Count(r.page("/znodes?path=/hbase/table"), "role=\"treeitem\""); n > maxChildren+20 {
@@ -139,8 +148,9 @@ func TestSeveralClusters(t *testing.T) {
 		q.Cluster(2, 1)
 		q.Put("/other/hbaseid", payload.Encode("master:16000", payload.ClusterID{ID: "other-id"}), 0)
 	}, func(r *rig) {
-		r.shows("/", `href="./?cluster=%2Fother"`, "m1.dc1.example")
-		r.shows("/?cluster=/other", "other-id", `href="servers?cluster=%2Fother"`, "The cluster is down")
+		r.shows("/", `href="./?cluster=%2Fother"`, `href="./?cluster=%2Fhbase"`, "2 region servers up")
+		r.shows("/?cluster=/hbase", `class="brand" href="./"`, "m1.dc1.example")
+		r.shows("/?cluster=/other", "other-id", `href="servers?cluster=%2Fother"`, "HBase is shut down")
 		r.hides("/?cluster=/other", "m1.dc1.example")
 		r.shows("/table?name=orders", `href="tables?cluster=%2Fother"`) // which need not have this one
 
@@ -148,6 +158,10 @@ func TestSeveralClusters(t *testing.T) {
 		r.q.Put("/other/rs/nonsense", nil, 0)
 		r.pass(5 * time.Second)
 		r.shows("/?cluster=/hbase", "<code>/other</code> <span class=\"dim\">down</span> <span class=\"badge critical\"")
-		r.shows("/?cluster=/nowhere", "m1.dc1.example")
+		r.shows("/servers?cluster=/nowhere", "rs0001.dc1.example")
+		_, front, _ := strings.Cut(r.page("/"), `id="clusters"`)
+		if worst, well := strings.Index(front, ">/other<"), strings.Index(front, ">/hbase<"); worst < 0 || worst > well {
+			t.Errorf("got the critical cluster at %d and the other at %d, want the critical one first", worst, well)
+		}
 	})
 }

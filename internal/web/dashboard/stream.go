@@ -181,7 +181,7 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 // hasBars says that bars were sent anew, which need their figures.
 func hasBars(cards []renderedCard) bool {
 	return slices.ContainsFunc(cards, func(c renderedCard) bool {
-		return c.ID == "grid" || c.ID == "sessions" || c.ID == "servers"
+		return c.ID == "grid" || c.ID == "sessions" || c.ID == "servers" || c.ID == "server"
 	})
 }
 

@@ -1,14 +1,19 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/hquorum/hquorum/api/apitypes"
 	"github.com/hquorum/hquorum/catalog"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/base/supervisor"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/monitor/regions"
 	"github.com/hquorum/hquorum/locate"
 )
@@ -92,7 +97,8 @@ func newFault(err error) *fault {
 	if err == nil {
 		return nil
 	}
-	return &fault{err.Error(), regions.Explain(err).Check}
+	explained := regions.Explain(err)
+	return &fault{explained.Problem, explained.Check}
 }
 
 // familyRow is a column family with what of it somebody set, and what is default.
@@ -159,6 +165,7 @@ func (v *pageView) Regions() any {
 		Fault     *fault
 		Rows      []apitypes.Place
 		Unserved  int
+		Changing  int    // regions that are being split, merged or moved
 		Disabled  bool   // so that no region is meant to be served
 		First     string // a link, empty on the first page
 		Next      string
@@ -168,7 +175,9 @@ func (v *pageView) Regions() any {
 	}
 	d.Disabled = l.table != nil && l.table.State == payload.TableDisabled.String()
 	for _, at := range l.places {
-		if at.Problem != "" {
+		if at.Transition != "" {
+			d.Changing++
+		} else if at.Problem != "" {
 			d.Unserved++
 		}
 	}
@@ -179,6 +188,59 @@ func (v *pageView) Regions() any {
 		d.Next = v.To("table", "name", d.Name, "from", binary(l.next))
 	}
 	return d
+}
+
+// share is the part of a table that one server has.
+type share struct {
+	Server string
+	hbasemodel.Load
+}
+
+// spread is how a table's regions and their load are spread over the servers.
+type spread struct {
+	part[share]
+	Total *hbasemodel.Load
+	// Busiest is nil if no region is known to get requests.
+	Busiest *hbasemodel.RegionLoad
+	// MostRegions and MostRequests are the highest figures of any server.
+	MostRegions  int
+	MostRequests float64
+}
+
+// Spread returns a page of the table's servers, the busiest first.
+func (v *pageView) Spread() (spread, error) {
+	regions, err := v.regionLoads(sourceapi.RegionFilter{Table: v.TableName()})
+	if err != nil {
+		return spread{}, err
+	}
+	s, byServer := spread{Total: v.tableLoad(v.TableName())}, map[string]share{}
+	for _, r := range regions.Rows {
+		one := byServer[r.Server]
+		one.Server, one.Regions, one.Bytes = r.Server, one.Regions+1, one.Bytes+r.Bytes
+		if r.Rates != nil {
+			one.Requests = new(one.KnownRequests() + r.Rates.Total())
+		}
+		byServer[r.Server] = one
+		s.MostRegions, s.MostRequests = max(s.MostRegions, one.Regions), max(s.MostRequests, one.KnownRequests())
+		if r.Rates.Total() > 0 && (s.Busiest == nil || busier(r, s.Busiest)) {
+			s.Busiest = r
+		}
+	}
+	all := slices.SortedFunc(maps.Values(byServer), func(a, b share) int {
+		return cmp.Or(cmp.Compare(b.KnownRequests(), a.KnownRequests()), b.Regions-a.Regions, cmp.Compare(a.Server, b.Server))
+	})
+	s.Keeping = regions.Keeping
+	s.Rows, s.Paging = pagedBy(v, "servers", sharesPerPage, all, nil)
+	return s, nil
+}
+
+const sharesPerPage = 10
+
+// KnownRequests returns the requests per second, or 0.
+func (s share) KnownRequests() float64 { return *cmp.Or(s.Requests, new(0.0)) }
+
+func busier(a, b *hbasemodel.RegionLoad) bool {
+	return cmp.Or(cmp.Compare(b.Rates.Total(), a.Rates.Total()), cmp.Compare(a.Encoded, b.Encoded)) < 0
 }
 
 // binary writes bytes as HBase's tools do.

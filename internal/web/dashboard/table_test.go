@@ -66,8 +66,9 @@ func TestTable(t *testing.T) {
 	b, q := tabled(t, h)
 	for query, texts := range map[string][]string{
 		"name=orders": {
-			"VERSIONS = 3", "BLOOMFILTER = ROW", "org.example.Audit", "on <b>2</b> servers", "create &#39;orders&#39;", "g\\x00", sourcetest.Server(1).String(),
-			"1 region is not served", `<span class="cause critical">session expired</span>`, h.Meta.String(),
+			"VERSIONS = 3", "BLOOMFILTER = ROW", "org.example.Audit", "on <b>2</b> servers", "create &#39;orders&#39;", "g\\x00",
+			`href="server?name=rs0001.dc1.example%3A16020">rs0001.dc1.example:16020<`, "<h1>orders",
+			"1 region is not served", `<span class="cause critical">session expired</span>`,
 			`aria-current="page"> <span class="long">Tables`,
 		},
 		"name=orders&row=h":     {"<code>g\\x00</code>", "All regions", `value="h"`},
@@ -81,7 +82,7 @@ func TestTable(t *testing.T) {
 			}
 		}
 	}
-	if page := see(t, b, "name=orders&row=h", http.StatusOK); strings.Contains(page, sourcetest.Server(1).String()) {
+	if page := see(t, b, "name=orders&row=h", http.StatusOK); strings.Contains(page, sourcetest.Server(1).Address()) {
 		t.Error("other regions are shown beside that of the row")
 	}
 	q.Delete("/hbase/master")
@@ -139,7 +140,7 @@ func TestTableIsNotPolled(t *testing.T) {
 		have = append(have, renderedCard{ID: m[1], Hash: m[2]})
 	}
 	scans, questions := h.Asked()
-	if scans != 1 || questions != 2 || len(have) != 5 {
+	if scans != 1 || questions != 2 || len(have) != 7 {
 		t.Errorf("%d scans, %d questions, cards %+v", scans, questions, have)
 	}
 	w := httptest.NewRecorder()

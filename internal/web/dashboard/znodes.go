@@ -23,7 +23,7 @@ import (
 
 // This file supplies the znode browser: the tree, the open znode, its recent changes, and the download of its data.
 
-// maxChildren is how many children of a znode the tree shows. A filter finds the others.
+// maxChildren is how many children of a znode the tree shows at once.
 const maxChildren = 200
 
 // maxLevels is how many levels of a path the tree and the breadcrumbs show one by one. Each level repeats the path so
@@ -38,16 +38,28 @@ type branch struct {
 	Open, Here bool
 	Children   []branch
 	Unshown    int
-	Problem    string
+	// Paging is set for the znode whose children the filter applies to.
+	Paging  paging
+	Problem string
 }
 
 // Leaf reports whether the znode is known to have no children.
-func (b branch) Leaf() bool { return b.Open && len(b.Children)+b.Unshown == 0 }
+func (b branch) Leaf() bool { return b.Open && len(b.Children)+b.Unshown+b.Paging.All == 0 }
 
-// ZnodePath returns the path of the requested znode.
+// Pages returns the Paging of the one znode at or below b that has any.
+func (b branch) Pages() paging {
+	for _, child := range b.Children {
+		if b.Paging.All == 0 && child.Open {
+			return child.Pages()
+		}
+	}
+	return b.Paging
+}
+
+// ZnodePath returns the path of the requested znode. The slash at its start may be missing, and one may follow it.
 func (v *pageView) ZnodePath() string {
-	if p := v.Ask("path"); strings.HasPrefix(p, "/") {
-		return p
+	if p := v.Ask("path"); p != "" {
+		return "/" + strings.TrimSuffix(strings.TrimPrefix(p, "/"), "/")
 	}
 	if v.Cluster != "" {
 		return v.Cluster
@@ -58,7 +70,7 @@ func (v *pageView) ZnodePath() string {
 // Filtered returns the znode whose children the filter applies to. That is the open znode, or its parent if it has no
 // children. It stays the same while a filter is set, so that the reader can open one match after another.
 func (v *pageView) Filtered() string {
-	if in := v.Ask("in"); in != "" && v.sought() != "" {
+	if in := v.Ask("in"); in != "" && v.narrowsTree() {
 		return in
 	}
 	if z, err := v.read(v.ZnodePath()); err == nil && len(z.Children) == 0 {
@@ -67,11 +79,13 @@ func (v *pageView) Filtered() string {
 	return v.ZnodePath()
 }
 
-// Link returns a link to the znode. It keeps a filter that is for the znode's siblings or ancestors.
+func (v *pageView) narrowsTree() bool { return v.sought() != "" || v.pageNumber("part") > 0 }
+
+// Link returns a link to the znode. It keeps a filter and a page that are for the znode's siblings or ancestors.
 func (b branch) Link() string {
 	in := b.Filtered()
-	if b.sought() != "" && b.Path != in && strings.HasPrefix(b.Path, strings.TrimSuffix(in, "/")+"/") {
-		return b.To("znodes", "path", b.Path, "in", in, "q", b.Ask("q"))
+	if b.narrowsTree() && b.Path != in && strings.HasPrefix(b.Path, strings.TrimSuffix(in, "/")+"/") {
+		return b.To("znodes", "path", b.Path, "in", in, "q", b.Ask("q"), "part", b.Ask("part"))
 	}
 	return b.To("znodes", "path", b.Path)
 }
@@ -118,10 +132,11 @@ func (v *pageView) branch(path, name, goal string, level int) branch {
 	rest, onward := strings.CutPrefix(goal, below)
 	next, _, _ := strings.Cut(rest, "/")
 	names := z.Children
-	if sought := v.sought(); sought != "" && path == v.Filtered() {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !contains(name, sought) })
-	}
 	shown := names[:min(len(names), maxChildren)]
+	if sought := v.sought(); path == v.Filtered() {
+		shown, b.Paging = pagedBy(v, "part", maxChildren, names, func(name string) bool { return contains(name, sought) })
+		names = shown
+	}
 	b.Unshown = len(names) - len(shown)
 	if onward && next != "" && slices.Contains(z.Children, next) && !slices.Contains(shown, next) {
 		shown = append(slices.Clone(shown), next)

@@ -1,5 +1,5 @@
 // Checks what a page shows when its server is killed, or hangs. PAGE is the dashboard, and CUES signals its server.
-import { launch, cue, check, holds, shows, hides } from './driver.mjs';
+import { launch, cue, check, equal, holds, shows, hides } from './driver.mjs';
 
 const patience = 90000;
 const browser = await launch();
@@ -28,6 +28,7 @@ for (const [trouble, cure] of [['kill', 'start'], ['stop', 'continue']]) {
     holds(!/healthy|unchecked|no problems found|checks passed/i.test(text), 'it shows ' + text);
     const age = parseInt(await page.locator('#offline-for').innerText());
     holds(age >= (Date.now() - began) / 1000 - 3, `it calls its data ${age} s old after ${Date.now() - began} ms`);
+    equal(await page.locator('#offline a:visible').count(), 3, 'links to the dashboards of the members');
     await titled(lostTitle);
   });
   await check(`after ${cure}, the page recovers by itself`, async () => {

@@ -1,5 +1,5 @@
 // Package browser drives the dashboard in a real headless Chromium, over a quorum that plays HBase's part. Play serves
-// that quorum to people who work on the page, and shots takes the README's pictures. Package views runs hbase.mjs
+// that quorum to people who work on the page, and shots takes the manual's pictures. Package views runs hbase.mjs
 // over a real HBase.
 //
 // It asks for node, npm and Debian's chromium, which the tests install where they

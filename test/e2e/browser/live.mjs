@@ -1,5 +1,5 @@
 // Keeps every page of the dashboard at ADMIN open. Each line of the input is a step of live_test.go, and is answered
-// with one line. HQUORUM is the binary.
+// with one line. HQUORUM is the binary, and SERVERS has the addresses of HBase's servers.
 // @ts-check
 import { execFile } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -10,10 +10,11 @@ import { launch, check, equal, holds } from './driver.mjs';
 /** @typedef {import('playwright-core').Page} Page */
 /** @typedef {{name: string, shows?: Record<string, string>, quietMs?: number, travels?: boolean}} Step */
 
-const { ADMIN = '', HQUORUM = '' } = process.env;
+const { ADMIN = '', HQUORUM = '', SERVERS = '' } = process.env;
 const paths = [
   '', 'doctor', 'table?name=orders', 'incident', 'servers', 'timeline', 'tables?q=ord', 'replication', 'sessions',
   'quorum', 'znodes?path=/hbase/rs', 'others', 'znodes?path=/hbase/table/orders', 'sessions?role=client',
+  ...SERVERS.split(' ').map(address => 'server?name=' + address),
 ];
 const patience = 120000;
 const browser = await launch();
@@ -106,8 +107,12 @@ async function agreesWithCommands() {
   const listed = rules => [...new Set(rules)].sort().join();
   const shown = await texts('doctor', '.findings .why > .dim > code, .findings .consequences code.dim');
   equal(listed(shown), listed(doctor.rows.map((/** @type {{rule: string}} */ r) => r.rule)), 'the problems on /doctor');
-  const headline = doctor.verdicts['/hbase'].headline.replaceAll('`', '');
-  equal(timeless((await texts('', '#verdict h2')).join()), timeless(headline), 'the verdict on /');
+  const { state, severity, headline } = doctor.verdicts['/hbase'];
+  equal((await texts('', '#verdict .level')).join().toLowerCase(), state, 'the verdict on /');
+  const shownHeadline = timeless((await texts('', '#verdict h2')).join());
+  if (severity) equal(shownHeadline, timeless(headline.replaceAll('`', '')), 'the headline on /');
+  const live = (await command('rs')).rows.length;
+  equal((await texts('', '#grid [data-n]')).length, live, 'the live servers on /');
   equal((await texts('quorum', '#members h2')).join(), (await command('quorum')).summary, 'the members on /quorum');
   const [table] = (await command('tables')).rows;
   equal((await texts('tables?q=ord', '[data-label=State]')).join(), table?.state ?? '', 'the state on /tables');
@@ -135,7 +140,7 @@ async function keepsTheReadersWork() {
 async function keepsThePlace() {
   /** @param {string} state */
   const reaches = state => fresh.locator(`#live[data-state=${state}]`).waitFor({ timeout: patience });
-  const places = [['znodes?path=/hbase/running', '.crumbs', 'running'], ['table?name=orders', '#schema h2', 'orders']];
+  const places = [['znodes?path=/hbase/running', '.crumbs', 'running'], ['table?name=orders', 'h1', 'orders']];
   for (const [path, title, want] of places) {
     await load(fresh, path);
     await fresh.locator('.moment [name=at]').fill('1s ago');

@@ -32,6 +32,8 @@ const (
 	clientsPage = "sessions?role=client"
 )
 
+func serverPage(p *process) string { return "server?name=" + p.name.Address() }
+
 // TestOpenPagesStayTrue keeps every page open while events happen in a random order. After each step, live.mjs checks
 // that each page equals a fresh load of it, agrees with the commands, and has preserved what the user did on it.
 func TestOpenPagesStayTrue(t *testing.T) {
@@ -42,7 +44,7 @@ func TestOpenPagesStayTrue(t *testing.T) {
 	args := []string{"--max-session-timeout", sessionTimeout.String()}
 	members := peer.Serve(t, 3, peer.HquorumOptions{Admin: true, Args: args})
 	p := newFakeCluster(t, members[0].Addr())
-	checkStep := startReader(t, members[0])
+	checkStep := startReader(t, members[0], append([]*process{p.master, p.backup}, p.servers[1:]...))
 	pause := func(victim *process, shows map[string]string) {
 		victim.running.Lock()
 		defer victim.running.Unlock()
@@ -56,21 +58,23 @@ func TestOpenPagesStayTrue(t *testing.T) {
 			p.servers = slices.Delete(p.servers, i, i+1)
 			p.assign()
 			who := victim.name.Address()
-			checkStep(step{Name: "a region server crashes", Shows: map[string]string{"": "2 of 3", "incident": who}})
+			shows := map[string]string{"": "2 of 3 up", "incident": who, serverPage(victim): "crashed"}
+			checkStep(step{Name: "a region server crashes", Shows: shows})
 			p.startServer(victim.name.Port)
 			p.assign()
-			checkStep(step{Name: "it restarts", Shows: map[string]string{tablePage: p.servers[2].name.String()}})
+			shows = map[string]string{tablePage: who, serverPage(victim): "Region server up"}
+			checkStep(step{Name: "it restarts", Shows: shows})
 		},
 		func() {
 			p.master.crash()
 			checkStep(step{Name: "the master crashes", Shows: map[string]string{"": "No master is active"}})
 			p.failOver()
-			backup := "Backup master " + p.backup.name.Address()
-			checkStep(step{Name: "the backup takes over", Shows: map[string]string{"": backup}})
+			shows := map[string]string{"": p.backup.name.Address() + " backup", serverPage(p.master): "Active master"}
+			checkStep(step{Name: "the backup takes over", Shows: shows})
 		},
 		func() {
 			victim := []*process{p.master, p.backup, p.servers[1]}[random.IntN(3)]
-			pause(victim, map[string]string{"": "paused", "doctor": victim.name.Address()})
+			pause(victim, map[string]string{"": "paused", "doctor": victim.name.Address(), serverPage(victim): "paused"})
 			checkStep(step{Name: "it continues", Shows: map[string]string{"": "Healthy"}})
 		},
 		func() {
@@ -117,7 +121,11 @@ func TestOpenPagesStayTrue(t *testing.T) {
 
 // startReader runs live.mjs on a member's dashboard. checkStep sends a step to the script, and fails the test if the
 // script's checks fail.
-func startReader(t *testing.T, member *peer.Hquorum) (checkStep func(step)) {
+func startReader(t *testing.T, member *peer.Hquorum, servers []*process) (checkStep func(step)) {
+	var addresses []string
+	for _, s := range servers {
+		addresses = append(addresses, s.name.Address())
+	}
 	input, steps, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +133,9 @@ func startReader(t *testing.T, member *peer.Hquorum) (checkStep func(step)) {
 	results := make(chan string)
 	script := Script{
 		Name: "live.mjs", Input: input, Progress: logTo(t),
-		Env:  []string{"ADMIN=" + member.AdminAddr(), "HQUORUM=" + member.Binary()},
+		Env: []string{
+			"ADMIN=" + member.AdminAddr(), "HQUORUM=" + member.Binary(), "SERVERS=" + strings.Join(addresses, " "),
+		},
 		Line: func(line string) { results <- line },
 	}
 	go func() {

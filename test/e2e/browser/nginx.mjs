@@ -2,7 +2,7 @@
 import { launch, check, cue, equal, holds, shows } from './driver.mjs';
 
 const base = process.env.PAGE;
-const typed = { at: 'now', since: '1s ago', name: 'orders', row: 'a b&c?/%', q: 'o' };
+const typed = { at: 'now', since: '1s ago', name: 'orders', row: 'a b&c?/%', q: 'o', path: 'hbase/' };
 const browser = await launch();
 
 await check('a visitor must log in', async () => {
@@ -29,7 +29,7 @@ for (const javaScriptEnabled of [true, false]) {
   });
 
   await page.goto(base.slice(0, -1));
-  for (const address of new Set([...await links('#nav a'), base + 'others', base + 'table?name=orders'])) {
+  for (const address of new Set([...await links('#nav a'), base + 'others', base + 'table?name=orders', base + 'server?name=a:1'])) {
     await page.goto(address);
     const forms = await page.locator('form[action]').all();
     await check(`${address} and its ${forms.length} forms, JavaScript ${javaScriptEnabled}`, async () => {

@@ -6,7 +6,8 @@ import { launch, cue, check, equal, holds, shows, hides } from './driver.mjs';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const base = process.env.PAGE;
-const pages = ['', 'servers', 'timeline', 'incident', 'tables', 'replication', 'sessions', 'doctor', 'znodes', 'others'];
+const pages = ['', 'servers', 'timeline', 'incident', 'tables', 'replication', 'sessions', 'doctor', 'znodes', 'others',
+  '?cluster=/hbase', 'server?name=rs0003.dc1.example:16020'];
 const browser = await launch();
 
 // What no page may do: complain, throw, ask another origin, or open a dialog.
@@ -66,33 +67,35 @@ await check('the time in office ticks', async () => {
 });
 await check('each tile knows the time left, and hides its bar while the heartbeat is on time', async () => {
   await page.waitForFunction(() => document.querySelectorAll('.tile.measured').length === 24, null, { timeout: 5000 });
-  const left = await page.locator('.tile').first().evaluate(e => Number(e.querySelector('.bar i').style.getPropertyValue('--left')));
+  const left = await page.locator('#grid .tile').first().evaluate(e => Number(e.querySelector('.bar i').style.getPropertyValue('--left')));
   holds(left > 0.3 && left <= 1, 'it is ' + left);
   equal(await page.locator('.tile:not(.late) .bar:visible').count(), 0, 'bars');
 });
-await check('who dies is shown within two seconds, and the reader keeps focus, place and what was opened', async () => {
+await check('who dies is shown within two seconds, and the reader keeps focus and place', async () => {
   await cue('history');
+  await go(page, 'servers');
+  await mark(page);
   await shows(page, 'rs0100', 3000, '#departures');
-  await page.locator('#anomalies summary').first().click();
   await page.locator('.tile', { hasText: 'rs0003' }).focus();
-  await page.evaluate(() => scrollTo(0, 200));
-  const place = async () => Math.round((await page.locator('#census').boundingBox()).y); // the first card in sight
-  const before = { y: await place(), open: await page.locator('#anomalies details').first().getAttribute('id') };
+  await page.evaluate(() => scrollTo(0, 100));
+  const place = async () => Math.round((await page.locator('#grid').boundingBox()).y); // the first card in sight
+  const before = await place();
   await cue('kill');
   const took = await shows(page, 'rs0007.dc1.example', 2000, '#departures');
   console.log('note a death was shown after ' + Math.round(took) + ' ms');
   await shows(page, 'silent for', 1000, '#departures');
   await page.locator('.tile.dead', { hasText: 'rs0007' }).waitFor({ timeout: 2000 });
-  await shows(page, '23 of ', 1000, '#verdict');
+  await shows(page, '23 of ', 1000, '#grid h2');
   holds((await focused(page)).startsWith('rs0003'), 'the focus is on ' + await focused(page));
-  equal(await place(), before.y, 'place');
-  holds(await page.evaluate(id => document.getElementById(id).open, before.open), 'what was opened is closed');
+  equal(await place(), before, 'place');
   await marked(page);
 });
 await check('a new master is shown within two seconds', async () => {
+  await go(page, '');
+  await mark(page);
   await cue('kill-master');
-  await shows(page, 'm2.dc1.example:16000', 2000, '#master .big');
-  await shows(page, 'm1.dc1.example:16000', 1000, '#master .past');
+  await shows(page, 'm2.dc1.example:16000', 2000, '#master .active');
+  await shows(page, 'm1.dc1.example:16000', 1000, '#master .dead');
   await marked(page);
 });
 await check('the quorum goes and comes back', async () => {
@@ -120,7 +123,8 @@ await check('the page loses its server and finds it again', async () => {
   await shows(page, 'live', 2000, '#live');
   quiet = false;
   await cue('disable');
-  await shows(page, 'table00001', 3000, '#tables-brief');
+  await cue('served');
+  await shows(page, ' open', 3000, '#census');
   await marked(page);
 });
 await check('the slider shows a moment of the past, by keyboard too', async () => {
@@ -163,7 +167,32 @@ await check('the chart tells what is under the pointer, and a click shows that m
   await page.mouse.click(lane.x + lane.width * 0.5, lane.y + 10);
   await page.waitForURL(/timeline\?at=20\d\d-/);
   await marked(page);
+  const logo = () => page.locator('.brand').getAttribute('href');
+  equal(await logo(), await page.locator('#nav a').first().getAttribute('href'), 'the link of the logo');
+  await page.goBack();
+  await page.waitForFunction(() => document.querySelector('.brand').getAttribute('href') === './');
 });
+for (const locale of ['fi-FI', 'ar-EG']) {
+  await check(`a browser in ${locale} shows and sends times that the server reads`, async () => {
+    const reader = await open({ locale, timezoneId: 'Europe/Helsinki' });
+    await go(reader, 'timeline');
+    const lane = await reader.locator('#chart svg').first().boundingBox();
+    await reader.mouse.move(lane.x + lane.width * 0.6, lane.y + 10);
+    await reader.mouse.down();
+    await reader.mouse.move(lane.x + lane.width * 0.5, lane.y + 10, { steps: 4 });
+    await reader.mouse.up();
+    await reader.keyboard.press('Enter');
+    await reader.waitForURL(/incident\?/);
+    for (const name of ['since', 'at']) {
+      const sent = new URL(reader.url()).searchParams.get(name);
+      holds(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d( \+\d\d:\d\d)?$/.test(sent), `it sent ${name}=${sent}`);
+    }
+    await go(reader, 'server?name=rs0003.dc1.example:16020');
+    const shown = await reader.locator('#server time').first().innerText();
+    holds(/\d\d:\d\d:\d\d$/.test(shown), 'it shows the time ' + shown);
+    await reader.context().close();
+  });
+}
 await check('a span is drawn in the chart, or typed', async () => {
   await go(page, 'timeline');
   const lane = await page.locator('#chart svg').first().boundingBox();
@@ -209,6 +238,7 @@ await check('the chart has axes, and zooms', async () => {
 await check('an incident begins with the verdict, and is copied as Markdown', async () => {
   const reader = await open({ permissions: ['clipboard-read', 'clipboard-write'], viewport: { width: 390, height: 844 } });
   await go(reader, '');
+  await reader.getByRole('button', { name: 'Menu' }).click();
   await reader.locator('#nav a', { hasText: 'Incident' }).click();
   await shows(reader, 'cause: ', 3000, '#incident');
   await reader.locator('[data-copy]').click();
@@ -306,7 +336,7 @@ await check('by keyboard: skip link, shortcuts, help', async () => {
 });
 await check('by keyboard: the grid', async () => {
   await go(page, '');
-  await page.locator('.tile').first().focus();
+  await page.locator('#grid .tile').first().focus();
   const at = async () => (await focused(page)).split('.')[0];
   await page.keyboard.press('ArrowRight');
   equal(await at(), 'rs0001', 'right');
@@ -321,8 +351,9 @@ await check('by keyboard: the grid', async () => {
   holds(await page.locator('#grid .readout').innerText().then(t => t.includes('rs0000.dc1.example:16020')), 'nothing is read out');
   equal(await page.locator('.tile[tabindex="0"]').count(), 1, 'stops of the tab key in the grid');
   await page.keyboard.press('Enter');
-  await page.waitForURL('**/servers?**');
-  equal(await page.locator('#servers tbody tr').count(), 1, 'servers of that name');
+  await page.waitForURL('**/server?**');
+  equal(await page.locator('h1').innerText(), 'rs0000.dc1.example:16020', 'the title');
+  await shows(page, 'Reads/s', 3000, '#server-regions');
 });
 await check('by keyboard: the tree, which decodes', async () => {
   await go(page, 'znodes?path=/hbase');
@@ -341,6 +372,12 @@ await check('by keyboard: the tree, which decodes', async () => {
   await page.goBack();
   await shows(page, 'an HBase cluster', 3000, '#znode');
   await marked(page);
+});
+await check('a path is typed', async () => {
+  await page.locator('#tree [name=path]:visible').fill('hbase/master/');
+  await page.keyboard.press('Enter');
+  await shows(page, 'active master m2.dc1.example', 3000, '#znode');
+  equal(await page.locator('#tree [name=path]:visible').inputValue(), '/hbase/master', 'the field');
 });
 await check('a filter works while it is typed into', async () => {
   await go(page, 'tables');
@@ -366,16 +403,17 @@ await check('a filter waits for a server that is down', async () => {
   quiet = false;
 });
 await check('several clusters', async () => {
-  await cue('second');
   await go(page, '');
+  await cue('second');
+  await shows(page, '/hbase-two', 3000, '#clusters');
   await page.locator('nav.clusters a', { hasText: '/hbase-two' }).click();
   await shows(page, '/hbase-two', 3000, 'h1');
   await shows(page, 'No master is active', 3000, '#master');
 });
 await check('where the quorum does not tell, there is a note and no bar', async () => {
   await cue('conceal');
-  await go(page, '');
-  await shows(page, 'are not available', 5000, '#grid');
+  await go(page, 'servers');
+  await shows(page, 'are not available', 5000, '#servers');
   equal(await page.locator('.tile.measured').count(), 0, 'bars');
 });
 
@@ -397,6 +435,8 @@ await check('on a phone nothing scrolls sideways', async () => {
     await go(phone, path);
     const width = await phone.evaluate(() => Math.max(document.documentElement.scrollWidth, document.body.scrollWidth));
     holds(width <= 360, '/' + path + ' is ' + width + ' wide');
+    holds(!await phone.locator('#nav').isVisible(), 'the menu is not folded away');
+    await phone.getByRole('button', { name: 'Menu' }).click();
     const box = await phone.locator('[name=at]').first().boundingBox();
     holds(box.width >= 100, 'the box for a moment is ' + box.width + ' wide');
     equal(await phone.locator('header button:visible').evaluateAll(all => all.filter(b => b.getBoundingClientRect().right > innerWidth).map(b => b.textContent).join()), '', 'buttons beyond the edge');
@@ -421,13 +461,13 @@ await check('who wants no motion gets none, others do', async () => {
   const duration = p => p.evaluate(() => getComputedStyle(document.querySelector('.bar i')).transitionDuration);
   equal(await duration(page), '0s', 'reduced');
   const moved = await open({ reducedMotion: 'no-preference' });
-  await go(moved, '');
+  await go(moved, 'servers');
   holds(await duration(moved) !== '0s', 'nothing moves for anybody');
   await moved.context().close();
 });
 await check('without JavaScript the pages work', async () => {
   const plain = await open({ javaScriptEnabled: false });
-  for (const [path, text] of [['', 'm2.dc1.example:16000'], ['servers', 'rs0003.dc1.example'], ['znodes?path=/hbase/master', 'active master m2'], ['tables?q=00005', 'table00005']]) {
+  for (const [path, text] of [['?cluster=/hbase', 'm2.dc1.example:16000'], ['servers', 'rs0003.dc1.example'], ['znodes?path=/hbase/master', 'active master m2'], ['tables?q=00005', 'table00005']]) {
     await plain.goto(base + '/' + path);
     holds((await plain.locator('main').innerText()).includes(text), '/' + path + ' does not show ' + text);
   }
@@ -466,26 +506,54 @@ await check('a table is looked up: its families, its regions, and who serves the
 await check('a dead rack of a thousand servers is on the first screen', async () => {
   await cue('racks');
   await go(page, '?cluster=/hbase-racks');
-  await shows(page, '970 of 1,000 region servers up', 5000, '#verdict');
-  await shows(page, 'hb-r07-*', 3000, '#departures');
+  await shows(page, '970 of 1,000 up', 5000, '#grid h2');
+  await shows(page, '30 region servers', 3000, '#verdict');
   const hurt = page.locator('.rack.hurt');
   await hurt.locator('.tile.dead').nth(29).waitFor({ timeout: 5000 });
   equal((await hurt.locator('h3').allInnerTexts()).join().replace(/\s+/g, ' '), 'hb-r07-* 20/50', 'the racks with losses');
-  const tops = await Promise.all(['#verdict', '#anomalies', '#grid'].map(async id => (await page.locator(id).boundingBox()).y));
-  holds(tops[0] < tops[1] && tops[1] < tops[2], 'the verdict, the problems and the grid are at ' + tops);
   const rack = await hurt.boundingBox();
   holds(rack.y + rack.height < 900, 'the rack ends at ' + (rack.y + rack.height));
+  await go(page, 'servers?cluster=/hbase-racks');
+  await shows(page, 'hb-r07-*', 3000, '#departures');
 });
-await check('an outage shows its regions, their names one click away, and why a server aborted', async () => {
-  await go(page, '');
+await check('the first screen has the whole cluster, of any size, well or not', async () => {
+  const desk = await open({ viewport: { width: 1280, height: 800 } });
+  const phone = await open({ viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true });
+  for (const name of ['two', 'thirty', 'hundred', 'thousand']) await cue(name);
+  for (const [name, verdict] of [['served', 'HEALTHY'], ['crashes', 'crashed']]) {
+    await cue(name);
+    for (const servers of [2, 30, 100, 1000]) {
+      for (const view of [desk, phone]) {
+        await go(view, '?cluster=/hbase-' + (servers === 30 ? 'prod' : servers));
+        await shows(view, verdict, 10000, '#verdict');
+      }
+      equal(await desk.locator('#grid .tile').count(), servers, 'tiles');
+      equal(await desk.locator('#grid .meta').count(), 1, 'tiles with hbase:meta');
+      for (const id of ['verdict', 'master', 'grid', 'census', 'replication-brief', 'quorum-brief', 'last-hour']) {
+        const { y, height } = await desk.locator('#' + id).boundingBox();
+        holds(y + height <= 800, `with ${servers} servers, ${id} ends at ${y + height}`);
+      }
+      const cut = await desk.locator('.tile b').evaluateAll(all => all.filter(b => b.scrollWidth > b.clientWidth).length);
+      equal(cut, 0, `names that are cut off among ${servers}`);
+      const { y, height } = await phone.locator('#grid .tile').first().boundingBox();
+      holds(y + height < 844, `on a phone, the first of ${servers} servers ends at ${y + height}`);
+    }
+  }
+  for (const view of [desk, phone]) await view.context().close();
+});
+await check('an outage shows its regions and their table, and why a server aborted', async () => {
+  await go(page, '?cluster=/hbase');
   await cue('abort');
   await cue('outage');
   await shows(page, '27 offline', 5000, '#census');
-  await shows(page, 'IOE in log roller; <img', 5000, '#departures');
+  await shows(page, '27 regions of table00002', 1000, '#census');
+  await shows(page, '0123456789abcdef', 5000, '#verdict');
   await shows(page, 'waits for SplitWALProcedure', 5000, '#work');
-  await hides(page, '0123456789abcdef', 1000, '#census');
-  await page.locator('#census summary').click();
-  await shows(page, '0123456789abcdef', 1000, '#census');
+  await shows(page, '9 min behind', 5000, '#replication-brief .warning');
+  await page.locator('.tile', { hasText: 'rs0009' }).click();
+  await shows(page, 'IOE in log roller; <img', 5000, '#predecessors');
+  await accessible(page);
+  await page.goBack();
   equal((await audit(page, 'outage')).join('\n'), '', 'violations');
 });
 await check('no complaint, no request to another origin', async () => equal(faults.join('\n'), '', 'faults'));

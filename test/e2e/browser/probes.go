@@ -1,9 +1,13 @@
 package browser
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
+	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
 )
 
@@ -23,12 +27,22 @@ func (s *Stage) probe(outage bool) {
 				Procedures: &hbasemodel.MasterProcedures{},
 			},
 		}
-		p.Reports = &hbasemodel.Reports{At: now, Expires: p.Census.Expires, Servers: map[string]hbasemodel.Load{}}
+		p.Reports = &hbasemodel.Reports{
+			At: now, Expires: p.Census.Expires, Servers: map[string]hbasemodel.Load{}, Tables: map[string]hbasemodel.Load{},
+			Regions: map[string][]*hbasemodel.RegionLoad{}, Peers: map[string]hbasemodel.PeerLag{},
+		}
+		for _, peer := range seen.Replication.Peers.Rows {
+			p.Reports.Peers[peer.ID] = hbasemodel.PeerLag{LagMs: new(int64(300))}
+			if outage {
+				behind := seen.RegionServers.Rows[0].Name
+				p.Reports.Peers[peer.ID] = hbasemodel.PeerLag{LagMs: new(int64(540_000)), Server: behind, Stalled: true}
+			}
+		}
 		for n, r := range seen.RegionServers.Rows {
 			if n != 2 {
 				p.Census.Servers[r.Name] = 97 + n%7
 				p.Census.Counts.Open += p.Census.Servers[r.Name]
-				p.Reports.Servers[r.Name] = hbasemodel.Load{Requests: new(float64(900 + 137*(n%11)))}
+				addLoad(p.Reports, r.Name, p.Census.Servers[r.Name], n, seen.Tables.Rows)
 			}
 		}
 		if outage {
@@ -37,6 +51,30 @@ func (s *Stage) probe(outage bool) {
 		model.SetProbes(c.Parent, p)
 	}
 	s.l.Reevaluate()
+}
+
+// addLoad adds the regions of the n-th server. The first region of the second server is hot.
+func addLoad(r *hbasemodel.Reports, server string, regions, n int, tables []*hbasemodel.Table) {
+	add := func(load hbasemodel.Load, region *hbasemodel.RegionLoad) hbasemodel.Load {
+		return hbasemodel.Load{
+			Regions: load.Regions + 1, Bytes: load.Bytes + region.Bytes,
+			Requests: new(*cmp.Or(load.Requests, new(0.0)) + region.Rates.Total()),
+		}
+	}
+	for i := range regions {
+		region := &hbasemodel.RegionLoad{
+			Table: "orders", Encoded: fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, server, i))), Server: server,
+			Bytes: int64(300+i*37%2000) << 20, Rates: &hbasemodel.Rates{Reads: float64((n*7%11 + 2) * 60 / (i + 2))},
+		}
+		if len(tables) > 0 && tables[(i+1)%len(tables)].State == payload.TableEnabled {
+			region.Table = tables[(i+1)%len(tables)].Name
+		}
+		if n == 1 && i == 0 {
+			region.Rates.Writes = 5200
+		}
+		r.Regions[server] = append(r.Regions[server], region)
+		r.Servers[server], r.Tables[region.Table] = add(r.Servers[server], region), add(r.Tables[region.Table], region)
+	}
 }
 
 // addOutage adds the regions of a dead server whose WAL cannot be split, and a server on which writes hang.

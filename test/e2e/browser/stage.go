@@ -12,6 +12,7 @@ import (
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 	"github.com/hquorum/hquorum/internal/hbase/znodes"
 	"github.com/hquorum/hquorum/internal/monitor"
@@ -69,10 +70,15 @@ var cues = map[string]func(*sourcetest.Quorum){
 		q.Write("/hbase-two/running", payload.NewClusterUp(time.Now()), 0)
 		q.Put("/hbase-two/rs", []byte{}, 0)
 	},
-	"racks":   racks,
-	"away":    func(q *sourcetest.Quorum) { q.Go(errors.New("dial tcp 127.0.0.1:2181: connect: connection refused")) },
-	"back":    (*sourcetest.Quorum).Return,
-	"conceal": func(q *sourcetest.Quorum) { q.Conceal(fmt.Errorf("%w: its sessions", hbasemodel.ErrNotTold)) },
+	"racks":    racks,
+	"two":      func(q *sourcetest.Quorum) { production(q, 2) },
+	"thirty":   func(q *sourcetest.Quorum) { production(q, 30) },
+	"hundred":  func(q *sourcetest.Quorum) { production(q, 100) },
+	"thousand": func(q *sourcetest.Quorum) { production(q, 1000) },
+	"crashes":  crashes,
+	"away":     func(q *sourcetest.Quorum) { q.Go(errors.New("dial tcp 127.0.0.1:2181: connect: connection refused")) },
+	"back":     (*sourcetest.Quorum).Return,
+	"conceal":  func(q *sourcetest.Quorum) { q.Conceal(fmt.Errorf("%w: its sessions", hbasemodel.ErrNotTold)) },
 }
 
 // history is what a cluster that has lived for a while has seen.
@@ -147,8 +153,8 @@ func down(time.Time) []incident.Absence {
 // NewStage makes a stage without any znode, which nobody looks at before Begin.
 func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
-	l := monitor.New(monitor.Options{Quorum: q, Log: log})
-	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Log: log})
+	l := monitor.New(monitor.Options{Quorum: q, PeerStatus: threeMembers{}, Log: log})
+	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Log: log, RPC: hbaserpc.Options{Dial: dialLoopback}})
 	l.UseLocators(a)
 	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy, Down: down})
 	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}

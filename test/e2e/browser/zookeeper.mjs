@@ -19,9 +19,9 @@ async function lacks(text) {
 
 await check('the overview follows the servers', async () => {
   await open('');
-  await has('#verdict', '3 region servers');
+  await has('#grid h2', '3 up');
   await cue('leave');
-  await has('#verdict', '2 of 3');
+  await has('#grid h2', '2 of 3');
 });
 
 await check('a znode shows its ACL, and says why it has no changes', async () => {

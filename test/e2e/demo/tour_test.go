@@ -91,7 +91,7 @@ func runFirstHour(t *testing.T, target string, taken bool) {
 		peer.Need(t, checkContains(u.screen, "http://127.0.0.1:8080/"))
 	}
 
-	u.dashboardShows("Healthy", "Backup master localhost:", "2 up")
+	u.dashboardShows("Healthy", " backup ", "2 up")
 	u.runExamples(quorum)
 	u.runPrograms(quorum)
 	peer.Need(t, checkContains(u.run(u.findAll(`(client put .*?),`, u.screen)[0]), "done"))
@@ -214,8 +214,8 @@ func (u *user) runPrograms(quorum string) {
 func (u *user) takeTour() {
 	texts, commands := u.findAll(`(?m)^\d\. (.*)`, u.screen), u.findAll(`(?m)^\d\. .*\n +(.*)`, u.screen)
 	onDashboard := map[string][]string{
-		"pid master": {"over in", "crashed"}, "pid meta": {"1 up, 1 down"}, "pid leader": {"2 of 3 members"},
-		"hquorum incident": {"Servers that left"}, "client scan": {"Healthy", "Backup master localhost:", "2 up"},
+		"pid master": {"over in", "crashed"}, "pid meta": {"1 of 2 up"}, "pid leader": {"2 of 3 members"},
+		"hquorum incident": {"last trouble at"}, "client scan": {"Healthy", " backup ", "2 up"},
 	}
 	peer.Need(u, checkContains(u.screen, "client hammer"))
 	for i, command := range commands {

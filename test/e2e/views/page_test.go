@@ -114,9 +114,9 @@ func (s *browserPage) showsCrash(server string, kill func()) {
 		return
 	}
 	ended := watchDeletion(s.t, s.client, "/hbase/rs/"+server)
-	why := []string{s.address(server), "region server", "crashed", "port accepts no", "the timeout is 10 s"}
-	s.expect("region-server", want{"#departures li", why},
-		want{"#verdict", []string{"1 of 2 region servers up"}}, want{"#grid h2", []string{"1"}})
+	why := []string{s.address(server), "Region server", "crashed", "port accepts no", "the timeout is 10 s"}
+	s.expect("region-server", want{"#verdict", why}, want{"#grid .dead", []string{s.address(server), "crashed"}},
+		want{"#grid h2", []string{"1 of 2 up"}})
 	kill()
 	expectShownInTime(s.t, "the region server's death", <-ended, s.awaitShown("region-server"))
 }
@@ -128,10 +128,10 @@ func (s *browserPage) showsFailover(master, successor string, kill func()) {
 		return
 	}
 	ended := watchDeletion(s.t, s.client, "/hbase/master")
-	s.expect("master", want{"#departures li", []string{s.address(master), "crashed", "port accepts no"}})
+	s.expect("master", want{"#master .tile", []string{s.address(master), "crashed"}})
 	kill()
 	expectShownInTime(s.t, "the master's death", <-ended, s.awaitShown("master"))
-	s.expect("successor", want{"#master .big", []string{s.address(successor)}})
+	s.expect("successor", want{"#master .active", []string{s.address(successor)}})
 	shown := s.awaitShown("successor")
 	_, stat, err := s.client.Get("/hbase/master")
 	s.must(err)

@@ -25,16 +25,19 @@
   let skew = 0; // the server's clock minus this one's, in ms
   const past = () => "past" in document.body.dataset; // the clock stands still
   const now = () => past() ? Number(document.body.dataset.now) : Date.now() + skew;
-  const clockOf = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
-  const dayOf = new Intl.DateTimeFormat(undefined, { year: "numeric", month: "short", day: "numeric" });
-  const momentOf = new Intl.DateTimeFormat(undefined, { year: "numeric", month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23", timeZoneName: "short" });
-  const hourOf = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
-  const monthDayOf = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+  // The page is in English, and the times that it shows must be ones that it accepts: not 14.56.39, nor ١٤:٥٦:٣٩.
+  const locale = navigator.language.startsWith("en") ? undefined : "en-GB";
+  const clockOf = new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
+  const dayOf = new Intl.DateTimeFormat(locale, { year: "numeric", month: "short", day: "numeric" });
+  const momentOf = new Intl.DateTimeFormat(locale, { year: "numeric", month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23", timeZoneName: "short" });
+  const hourOf = new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+  const monthDayOf = new Intl.DateTimeFormat(locale, { month: "short", day: "numeric" });
   const two = n => String(n).padStart(2, "0");
   // A moment as people type it, in their zone. An hour that comes twice, as the clocks go back, needs its offset.
   function typed(ms) {
-    const d = new Date(ms), clock = clockOf.format(d), east = -d.getTimezoneOffset();
-    const twice = [-60, -30, 30, 60].some(minutes => clockOf.format(ms + minutes * 60000) === clock);
+    const d = new Date(ms), east = -d.getTimezoneOffset();
+    const clock = [d.getHours(), d.getMinutes(), d.getSeconds()].map(two).join(":");
+    const twice = [-60, -30, 30, 60].some(minutes => clockOf.format(ms + minutes * 60000) === clockOf.format(ms));
     const offset = (east < 0 ? " -" : " +") + two(Math.floor(Math.abs(east) / 60)) + ":" + two(Math.abs(east) % 60);
     return [d.getFullYear(), two(d.getMonth() + 1), two(d.getDate())].join("-") + " " + clock + (twice ? offset : "");
   }
@@ -67,10 +70,11 @@
       case "ago": words = t - at < 1000 ? "just now" : span(t - at) + " ago"; break;
       case "for": words = span(t - at); break;
       case "clock": words = clock(t - at); break;
+      case "minute": words = hourOf.format(at); break;
       case "moment": words = momentOf.format(at); break;
       default: words = timeOfDay(at, t);
     }
-    if (!el.title) el.title = new Date(at).toLocaleString() + " (" + el.dateTime + ")";
+    if (!el.title) el.title = new Date(at).toLocaleString(locale) + " (" + el.dateTime + ")";
     if (el.textContent !== words) el.textContent = words;
   }
   const tellTimes = from => $$("time[data-as]", from).forEach(tellTime);
@@ -104,12 +108,15 @@
   function readOut(tile) {
     const out = tile.closest(".card").querySelector(".readout");
     if (!out) return;
-    if (out.dataset.legend === "") out.dataset.legend = out.textContent;
+    if (!out.classList.contains("reading")) out.dataset.legend = out.textContent;
+    out.classList.add("reading");
     out.textContent = $(".sr", tile).textContent + (tile.dataset.left ? ", last heartbeat " + tile.dataset.left : "");
   }
   function legend(tile) {
     const out = tile.closest(".card").querySelector(".readout");
-    if (out && out.dataset.legend) out.textContent = out.dataset.legend;
+    if (!out?.classList.contains("reading")) return;
+    out.classList.remove("reading");
+    out.textContent = out.dataset.legend;
   }
   const gone = () => !!$("#state .banner.gone");
 
@@ -135,7 +142,7 @@
     if (field.options) for (const option of field.options) option.selected = option.defaultSelected;
     else field.value = field.defaultValue;
   }
-  const outer = new Set(["nav", "state", "headline"]);
+  const outer = new Set(["nav", "state", "headline", "other-dashboards"]);
   // Makes these the page's cards. Those that it has already stay where they are.
   function rebuild(cards, keepTyped) {
     const wanted = cards.filter(c => !outer.has(c.id)), all = $("#cards");
@@ -283,6 +290,7 @@
     if (!ok) { location.href = address; return; }
     if (push) history.pushState(null, "", address); else history.replaceState(null, "", address);
     place = location.pathname + location.search;
+    $(".brand").href = $(".brand", next).getAttribute("href");
     const moment = $(".moment input[name=at]");
     if (moment) {
       moment.value = $(".moment input[name=at]", next).value;
