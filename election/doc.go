@@ -43,7 +43,7 @@
 //   - No two terms, Go's or Java's, share an Epoch, and a later one's is higher.
 //     The exception is a quorum that is restored or wiped while its zxids are ahead
 //     of the clock, as after a rehearsed way back or an earlier restore: Epochs can
-//     then fall or repeat (docs/keyspace.md, "zxids").
+//     then fall or repeat (docs/design/storage.md#zxids).
 //   - A write under Fence lands only while the very znode of its term exists,
 //     whatever clocks and pauses do.
 //   - A term is known to be lost before another may take over: at its Deadline if
@@ -84,5 +84,5 @@
 //
 // HBase's classes ActiveMasterManager (blockUntilBecomingActiveMaster),
 // MasterAddressTracker and HMaster (startActiveMasterManager), 1.x to 3.x;
-// etcd's package concurrency; docs/adr/0007 for the fence.
+// etcd's package concurrency; docs/design/go-programs.md for the fence.
 package election

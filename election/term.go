@@ -80,7 +80,7 @@ func (t *Term) confirm(asked time.Time) {
 // ErrNoFence without an etcd.
 //
 // There is one: etcd has a key for each master in office, which comes and goes with
-// the znode (see docs/adr/0007).
+// the znode (see docs/design/go-programs.md#the-fence).
 func (t *Term) Fence() ([]clientv3.Cmp, error) {
 	if t.fence == nil {
 		return nil, ErrNoFence

@@ -40,5 +40,5 @@
 //
 // The truth is HBase: HBase.proto (TableSchema, ColumnFamilySchema,
 // NamespaceDescriptor), TableName, ColumnFamilyDescriptorBuilder and
-// TableDescriptorChecker of 2.6; for the keys, docs/keyspace.md.
+// TableDescriptorChecker of 2.6; for the keys, docs/design/storage.md.
 package schema

@@ -26,6 +26,6 @@
 // all goroutines.
 //
 // The packages in internal/etcd and internal/member do the work, and this package converts between their types and its
-// own: see docs/flow.md. Its references are etcd's embed package and operations guide. For PD, it relies on measured
-// behaviour (docs/etcd.md).
+// own: see docs/design/README.md. Its references are etcd's embed package and operations guide. For PD, it relies on
+// measured behaviour (docs/etcd.md).
 package backend

@@ -9,7 +9,7 @@
 //     is complete no server serves from there (record.ErrRestoring), and it can be
 //     run again;
 //   - after a restore, zxids continue above those of the snapshot, of the tree that
-//     it replaces, and of the clock (docs/keyspace.md says when that is not enough);
+//     it replaces, and of the clock (docs/design/storage.md says when that is not enough);
 //   - a store in format 1 can be saved, and restored over;
 //   - sessions are void after it, unless they are asked for: a client that has seen
 //     what is undone is told so by the expiry of its session.

@@ -75,7 +75,7 @@ var rules = append(layerRules(), []rule{{
 	packages: group{"internal/etcd/bootstrap", "internal/memberstatus"}, never: slices.Concat(product, etcd),
 	except: group{"internal/base", "internal/memberstatus", "api/membership"},
 }, {
-	reason:   "an upgrade of etcd touches only two packages: see docs/etcd-upgrade.md",
+	reason:   "an upgrade of etcd touches only two packages: see docs/design/testing.md",
 	packages: product, but: group{"internal/etcd/embedded", "internal/etcd/files"},
 	never: group{"go.etcd.io/etcd/server", "go.etcd.io/raft/v3/raftpb", "go.etcd.io/bbolt"},
 }, {

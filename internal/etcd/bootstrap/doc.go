@@ -7,8 +7,8 @@
 //
 // A server with data must also prove that the data belongs to the quorum: that its member list names that quorum
 // (ListMismatch), that it is the only server with its ID, and that its past is the quorum's (Evaluate). See
-// docs/adr/0023-data-must-belong-to-its-quorum.md.
+// docs/design/members.md#cloned-and-restored-disks.
 //
 // The caller must act on a Step only after it has probed the others again and got an equal Step. A quorum's identity is
-// etcd's cluster ID, which is derived from a random token. See docs/adr/0020-a-quorum-is-founded-once.md.
+// etcd's cluster ID, which is derived from a random token. See docs/design/members.md#forming-a-quorum.
 package bootstrap

@@ -6,5 +6,5 @@
 //
 // etcd makes no compatibility promise for its server's Go interface, its log messages, or how raft handles a message
 // that no member has sent. This package and package files are the only ones that may depend on such things: see
-// docs/etcd-upgrade.md.
+// docs/design/testing.md#upgrading-the-embedded-etcd.
 package embedded

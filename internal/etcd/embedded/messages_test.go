@@ -19,9 +19,9 @@ import (
 // hooks are the messages at which hquorum runs code of its own inside etcd.
 var hooks = []string{closingFailed, snapshotSent, closingReplaced, defragmenting}
 
-// TestHooksAreListed keeps docs/etcd-upgrade.md and the list above complete.
+// TestHooksAreListed keeps docs/design/testing.md and the list above complete.
 func TestHooksAreListed(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/etcd-upgrade.md")
+	page, err := os.ReadFile("../../../docs/design/testing.md")
 	source, sourceErr := os.ReadFile("server.go")
 	if err := errors.Join(err, sourceErr); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestHooksAreListed(t *testing.T) {
 	}
 	for _, message := range hooks {
 		if !bytes.Contains(page, []byte("| `"+message+"` |")) {
-			t.Errorf("docs/etcd-upgrade.md lacks %q; want a row for each hook", message)
+			t.Errorf("docs/design/testing.md lacks %q; want a row for each hook", message)
 		}
 	}
 }

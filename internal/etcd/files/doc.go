@@ -2,5 +2,5 @@
 // running etcd, and changes nothing unless it is asked to. What a crash or a power cut leaves does not count as damage.
 //
 // etcd makes no compatibility promise for these formats. This package and package embedded are the only ones that may
-// depend on such things: see docs/etcd-upgrade.md.
+// depend on such things: see docs/design/testing.md#upgrading-the-embedded-etcd.
 package files

@@ -1,5 +1,5 @@
 // Package serving decides whether a server serves its clients. It does no I/O and reads no clock, and its types are
-// plain values. docs/flow.md has a table of the modes.
+// plain values. docs/design/sessions.md#who-is-served has a table of the modes.
 //
 // Safety does not rest on it: each connection checks the lease and the replica itself, in conn/hold.go.
 package serving

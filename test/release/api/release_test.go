@@ -55,7 +55,7 @@ func releasedFiles(t *testing.T, pattern string) map[string]string {
 	}
 }
 
-// pages matches the manual. The design decisions in docs/adr are no part of it.
+// pages matches the manual. The pages in docs/design are no part of it.
 const pages = `^(README|SECURITY|docs/[^/]+)\.md$`
 
 // findInRelease returns the first group of each match of pattern in the release's files, sorted and without

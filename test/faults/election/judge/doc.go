@@ -23,6 +23,6 @@
 //	E10 When all is well there is a master, and soon.
 //	E11 When all is well those who wait, and they alone, are backup masters.
 //
-// The truth is docs/keyspace.md for the keys, and the promises of package
+// The truth is docs/design/storage.md for the keys, and the promises of package
 // election.
 package judge
