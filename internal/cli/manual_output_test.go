@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/hquorum/hquorum/api"
 	"github.com/hquorum/hquorum/api/membership"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/internal/base/version"
 	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
 	"github.com/hquorum/hquorum/internal/testkit/sourcetest"
@@ -42,6 +45,12 @@ var scenes = map[string][]string{
 	"recovered": slices.Concat(outage, []string{
 		"wait 2m", "start rs3", "answers", "wait 2m", "abort m1", "wait 2s", "elect m2", "wait 10m",
 	}),
+	"busy": {}, // newScene adds the load
+	"lagging": {
+		"peer dr ENABLED", "create replication/rs/$rs2/dr/rs2%2C16020%2C1772359200000.1772363400000",
+		"create replication/rs/$rs2/dr/rs2%2C16020%2C1772359200000.1772366400000", "wait 9m",
+		`answers {reports: {expires: 2030-01-01T00:00:00Z, peers: {dr: {lagMs: 571000, server: "$rs2", stalled: true}}}}`,
+	},
 }
 
 func TestManualShowsRealOutput(t *testing.T) {
@@ -57,7 +66,7 @@ func TestManualShowsRealOutput(t *testing.T) {
 		if got, want := len(transcript.FindAll(text, -1)), strings.Count(string(text), "```console"); got != want {
 			t.Errorf("%s: got %d console blocks with a scene and a command; want all %d", page, got, want)
 		}
-		checkManualPage(t, page, transcript.ReplaceAllStringFunc(string(text), func(block string) string {
+		want := transcript.ReplaceAllStringFunc(string(text), func(block string) string {
 			parts := transcript.FindStringSubmatch(block)
 			head, scene, args := parts[1], parts[2], strings.Fields(parts[3])
 			if scene == "regions" {
@@ -66,7 +75,16 @@ func TestManualShowsRealOutput(t *testing.T) {
 			// a simulation knows less than a server
 			output, _, _ := strings.Cut(outputIn(t, scene, args), "\nNot known\n")
 			return head + strings.TrimSpace(output) + "\n```"
-		}))
+		})
+		switch {
+		case want == string(text):
+		case !*update:
+			t.Errorf("got an outdated %s; want what go test ./internal/cli -run Manual -update writes", page)
+		default:
+			if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 }
 
@@ -91,7 +109,46 @@ func newScene(t *testing.T, name string) *simulation {
 		s.step(line)
 	}
 	s.wait(0)
+	if name == "busy" {
+		reportHotRegion(s)
+	}
 	return s
+}
+
+// reportHotRegion lets the region servers report their load, of which one region on rs2 has the most. No step can do
+// that, because the regions of a report have no JSON.
+func reportHotRegion(s *simulation) {
+	reports := &hbasemodel.Reports{
+		At: s.now(), Expires: s.now().Add(time.Minute),
+		Servers: map[string]hbasemodel.Load{}, Regions: map[string][]*hbasemodel.RegionLoad{},
+	}
+	census := &hbasemodel.Census{At: reports.At, Expires: reports.Expires, Servers: map[string]int{}}
+	for host, regions := range map[string][]hbasemodel.Rates{
+		"rs1": {{Reads: 210, Writes: 45}, {Reads: 180, Writes: 38}, {Reads: 96, Writes: 20}},
+		"rs2": {{Reads: 320, Writes: 7480}, {Reads: 205, Writes: 41}, {Reads: 150, Writes: 33}},
+		"rs3": {{Reads: 240, Writes: 52}, {Reads: 170, Writes: 36}, {Reads: 110, Writes: 24}},
+	} {
+		server, load := s.servers[host].name.String(), hbasemodel.Load{Requests: new(0.0)}
+		for i, rates := range regions {
+			region := &hbasemodel.RegionLoad{
+				Table: "orders", Encoded: fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, host, i))), Server: server,
+				Bytes: int64(rates.Reads) << 24, Rates: &rates,
+			}
+			reports.Regions[server] = append(reports.Regions[server], region)
+			load.Regions++
+			load.Bytes += region.Bytes
+			*load.Requests += rates.Total()
+		}
+		reports.Servers[server], census.Servers[server] = load, load.Regions
+		census.Counts.Open += load.Regions
+	}
+	reports.Busiest = reports.Regions[s.servers["rs2"].name.String()][0]
+	now, err := s.l.Model().Snapshot("/hbase")
+	s.must(err)
+	probes := *now.Probes
+	probes.Reports, probes.Census = reports, census
+	s.l.Model().SetProbes("/hbase", &probes)
+	s.l.Reevaluate()
 }
 
 // outputIn runs a command against the API of a scene. The scene needs synctest's clock, but commands handle signals,
