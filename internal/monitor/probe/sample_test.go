@@ -100,8 +100,8 @@ func TestDamageIsFoundAfterAMove(t *testing.T) {
 	})
 }
 
-// TestCostOfAPass checks the figures in docs/doctor.md: a pass takes one turn for every 8 regions of a server, and the
-// cluster gets at most 16 reads a second.
+// TestCostOfAPass checks the figures in docs/design/monitoring.md: a pass takes one turn for every 8 regions of a
+// server, and the cluster gets at most 16 reads a second.
 func TestCostOfAPass(t *testing.T) {
 	suite.In(t, suite.Quick, suite.LongRace)
 	for _, c := range []struct {
