@@ -118,7 +118,7 @@ func (d *drill) lostTree() {
 		d.must(err)
 	}
 	page := manual.Read(d.T, "etcd.md", "## A lost tree")
-	page.SkipPast("**Loses:** all sessions")
+	page.SkipPast("This ends all sessions")
 	page.SkipPast("the only copy is in the servers' memory")
 	page.SkipPast("Stop all servers")
 	d.each(stop, d.servers...)
