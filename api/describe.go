@@ -122,7 +122,7 @@ func describe(api huma.API, mux *http.ServeMux) {
 		{"/v1/openapi.yaml", "application/openapi+yaml", doc.YAML},
 	}
 	for _, d := range forms {
-		op := operation(d.path, tagQuorum, "This description")
+		op := operation(d.path, tagQuorum, "The OpenAPI description of this API")
 		op.Responses = map[string]*huma.Response{"200": {
 			Description: "OK", Content: map[string]*huma.MediaType{d.kind: {}},
 		}}

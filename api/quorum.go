@@ -26,7 +26,7 @@ func (s *service) state(api huma.API) {
 		func(context.Context, *struct{}) (*State, error) {
 			return s.currentState(), nil
 		})
-	get(api, "/v1/rules", tagQuorum, "The doctor's checks", func(context.Context, *struct{}) (*Rules, error) {
+	get(api, "/v1/rules", tagQuorum, "The doctor's rules", func(context.Context, *struct{}) (*Rules, error) {
 		return &Rules{Rows: doctor.AllRules()}, nil
 	})
 	get(api, "/v1/members", tagQuorum, "The quorum's own servers, and their problems",
@@ -50,7 +50,7 @@ func (s *service) currentState() *State {
 
 // sessionsInput holds the parameters of /v1/sessions.
 type sessionsInput struct {
-	Role hbasemodel.Role `query:"role" enum:"master,backup-master,region-server,tool,client" doc:"only these"`
+	Role hbasemodel.Role `query:"role" enum:"master,backup-master,region-server,tool,client" doc:"only this role"`
 }
 
 // quorumAPI is the huma.API for routes that have to query the quorum.
@@ -165,7 +165,7 @@ func (s *service) checkNotLater(name string, at time.Time) error {
 // historyInput holds the parameters of /v1/history.
 type historyInput struct {
 	Path  string    `query:"path" default:"/" maxLength:"8192" doc:"the znode, from the root"`
-	Below bool      `query:"below" doc:"those below it too"`
+	Below bool      `query:"below" doc:"include the znodes below it"`
 	Since time.Time `query:"since" doc:"the start; default: 24 hours before"`
 	Limit int       `query:"limit" default:"1000" minimum:"1" maximum:"100000" doc:"the maximum number of changes; the latest are returned"`
 }
@@ -183,8 +183,8 @@ type znodeInput struct {
 
 // treeInput holds the parameters of /v1/tree.
 type treeInput struct {
-	Path  string `query:"path" default:"/" maxLength:"8192" doc:"where to begin"`
-	Depth int    `query:"depth" default:"1" minimum:"0" maximum:"64" doc:"how deep to go below it"`
+	Path  string `query:"path" default:"/" maxLength:"8192" doc:"the znode at which to begin"`
+	Depth int    `query:"depth" default:"1" minimum:"0" maximum:"64" doc:"how many levels to show below it"`
 	Limit int    `query:"limit" default:"1000" minimum:"1" maximum:"10000" doc:"the maximum number of znodes"`
 }
 

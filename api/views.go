@@ -118,7 +118,7 @@ func (s *service) masters(api huma.API) {
 type someServers struct {
 	params.ClusterInput
 	params.PageInput
-	Draining string `query:"draining" enum:"true,false" doc:"only those that drain, or that do not"`
+	Draining string `query:"draining" enum:"true,false" doc:"only servers that are draining, or only those that are not"`
 }
 
 // serverRegions asks for the regions of a server.
@@ -139,8 +139,8 @@ func (s *service) reports(parent string) (*hbasemodel.Reports, Reported) {
 type someDead struct {
 	params.ClusterInput
 	params.LimitInput
-	Role  hbasemodel.Role `query:"role" enum:"master,backup-master,region-server" doc:"only these"`
-	Since time.Time       `query:"since" doc:"only those that left from then on"`
+	Role  hbasemodel.Role `query:"role" enum:"master,backup-master,region-server" doc:"only this role"`
+	Since time.Time       `query:"since" doc:"only servers that left at or after this time"`
 }
 
 func (s *service) servers(api huma.API) {
@@ -216,7 +216,7 @@ func (s *service) whyNoDepartures(ctx context.Context, none hbasemodel.Keeping) 
 type someTables struct {
 	params.ClusterInput
 	params.PageInput
-	State string `query:"state" enum:"ENABLED,DISABLED,DISABLING,ENABLING" doc:"only those in this state"`
+	State string `query:"state" enum:"ENABLED,DISABLED,DISABLING,ENABLING" doc:"only tables in this state"`
 }
 
 func (s *service) tables(api huma.API) {

@@ -37,11 +37,13 @@ second. It also names the busiest region.`,
 		replicationCommand(e),
 		listCommand(e, &cobra.Command{
 			Use: "masters", Short: "The active master, its backups, and earlier masters",
+			Long: "Shows the active master, the backup masters, and which masters were active before.",
 			Example: `  hquorum masters
   hquorum masters -o json | jq -r .active.server`,
 		}, "/master", showMasters),
 		listCommand(e, &cobra.Command{
 			Use: "meta", Short: "The servers of hbase:meta and its replicas",
+			Long: "Shows which region servers have hbase:meta and its replicas.",
 			Example: `  hquorum meta
   hquorum meta -o json | jq -r '.rows[0].server'`,
 		}, "/meta", showMeta),
@@ -49,14 +51,17 @@ second. It also names the busiest region.`,
 		schemaCommand(e),
 		listCommand(e, &cobra.Command{
 			Use: "namespaces", Short: "The namespaces",
+			Long:    "Lists the namespaces of HBase's tables.",
 			Example: `  hquorum namespaces`,
 		}, "/namespaces", showNamespaces),
 		listCommand(e, &cobra.Command{
 			Use: "procedures", Short: "The master's procedures, snapshots and flushes in progress",
+			Long:    "Shows the master's unfinished procedures, and the snapshots and flushes in progress.",
 			Example: `  hquorum procedures`,
 		}, "/procedures", showProcedures),
 		listCommand(e, &cobra.Command{
 			Use: "switches", Short: "Balancer, normalizer, split, merge: on or off",
+			Long: "Shows whether the balancer, the normalizer, splits and merges are switched on.",
 			Example: `  hquorum switches
   hquorum switches -o yaml`,
 		}, "/switches", showSwitches),

@@ -57,7 +57,7 @@ The whole tree is copied again if this command was away for longer than the ense
 changes, or if the quorum has gone back to the ZooKeeper (hquorum leave).`
 	cmd.Example = `  hquorum join --zoo-cfg /etc/zookeeper/conf/zoo.cfg --secret-file /etc/hquorum/secret \
     --data-dir /var/lib/hquorum --print-config > /etc/hquorum/hquorum.yaml
-  hquorum join --zk zk1:2181,zk2:2181,zk3:2181 --data-dir /var/lib/hquorum --admin-listen 127.0.0.1:8081
+  hquorum join --zk zk1:2181,zk2:2181,zk3:2181 --data-dir /var/lib/hquorum --admin-listen :8081
   hquorum status --admin http://127.0.0.1:8081
   hquorum move --data-dir /var/lib/hquorum --dry-run`
 	j.register(cmd.Flags())

@@ -35,7 +35,7 @@ Servers join and replace themselves. To add one, put it into --members on all me
 	}
 	for _, c := range []*cobra.Command{
 		serverRequestCommand("list", "List the members", "", `  hquorum member list
-  hquorum member list --data-dir /var/lib/hquorum -o json | jq -r '.members[] | select(.leader) | .name'`,
+  hquorum member list -o json | jq -r '.members[] | select(.leader) | .name'`,
 			cobra.NoArgs, func(ctx context.Context, m *backend.Manager, _ []string) (any, lines, error) {
 				c, err := m.Cluster(ctx)
 				return c, func(row func(...any)) { showMembers(c.Members, row) }, err
@@ -180,7 +180,7 @@ func memberSurviveCommand() *cobra.Command {
 		Short: "Continue with the last member when most are lost for good",
 		Long: `Turns the last member into a quorum of its own, when the disks of most members are lost for good.
 Writes that the others had acknowledged without it are gone. So all sessions end at its first start,
-as after a restore, and HBase must be restarted. The doctor reports the possible loss as Q10.
+as after a restore, and HBase must be restarted. The doctor then reports writes-lost (Q10).
 
   1. Stop every member that still runs, this one too. If this one finds the others serving, it gives
      up, and joins them again. If they hang, it waits until you have stopped them. If it cannot

@@ -33,7 +33,9 @@ func TestMisspelt(t *testing.T) {
 // TestVariablesAreKnown: all that the commands read, set and speak of.
 func TestVariablesAreKnown(t *testing.T) {
 	names := regexp.MustCompile(`HQUORUM_[A-Z0-9_]*[A-Z0-9]`)
-	patterns := []string{"*.go", "../server/*.go", "../web/*.go", "../migrate/*.go", "../../docs/cli.md"}
+	patterns := []string{
+		"*.go", "../server/*.go", "../web/*.go", "../migrate/*.go", "../../docs/cli.md", "../../docs/settings.md",
+	}
 	for _, pattern := range patterns {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {

@@ -80,15 +80,15 @@ type Options struct {
 func (o *Options) Register(fs *pflag.FlagSet) {
 	o.flags = fs
 	listVar(fs, &o.Listen, "listen", []string{defaultListen},
-		"addresses that ZooKeeper clients connect to without TLS; with --listen-tls, you must set it; empty: none")
+		"addresses that ZooKeeper clients connect to without TLS; required with --listen-tls; empty: no such port")
 	textVar(fs, &o.AdminListen, "admin-listen", "", "address of the dashboard, the HTTP API and the metrics, "+
-		"such as 127.0.0.1:8080; without a host 127.0.0.1; empty: off")
+		"such as 127.0.0.1:8080; the host defaults to 127.0.0.1; empty: off")
 	listVar(fs, &o.AdminHosts, "admin-hosts", nil,
-		"host names that the admin server accepts, besides localhost and IP addresses; *: any; empty: any, unless "+
-			"it listens on loopback").
+		"host names that --admin-listen answers to, besides localhost and IP addresses; * allows any name, and so "+
+			"does an empty list unless the port is on loopback").
 		in(monitoringGroup)
 	boolVar(fs, &o.AdminShowProtected, "admin-show-protected", false,
-		"let --admin-listen also show what ACLs protect, and what takes credentials to read in HBase; only behind a "+
+		"let --admin-listen also show what ACLs protect, and what needs a login in HBase; use it only behind a "+
 			"proxy with a login").
 		in(monitoringGroup)
 	boolVar(fs, &o.Pprof, "pprof", false, "serve Go's profiles under /debug/pprof/ of --admin-listen").
@@ -96,18 +96,18 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	pathVar(fs, &o.DataDir, "data-dir", DefaultDataDir, "directory for the data and the history; one for each server").
 		zooKey("dataDir")
 	pathVar(fs, &o.Journal, "journal-dir", "",
-		"directory of a single server's journal, best on its own disk; empty: journal in --data-dir; off: writes "+
-			"wait for etcd").
+		"directory of the journal, in which a single server saves writes before they reach etcd; best on its own "+
+			"disk; empty: the folder journal in --data-dir; off: no journal, so writes wait for etcd").
 		in(storageGroup).zooKey("dataLogDir")
 
 	RegisterEtcd(fs, &o.External)
 	o.registerTLS(fs)
 	o.registerSASL(fs)
 
-	listVar(fs, &o.Member.List, "members", nil, "all servers of the quorum, the same list on each: zk1,zk2,zk3; "+
-		"as host, host:port or name=host:port; the port is 2380 by default")
+	listVar(fs, &o.Member.List, "members", nil, "all servers of the quorum, such as zk1,zk2,zk3, the same on each; "+
+		"an entry is host, host:port or name=host:port; the port defaults to 2380")
 	pathVar(fs, &o.Member.SecretFile, "secret-file", "",
-		"file with the secret that all --members share, from hquorum secret")
+		"file with the secret that all --members share; the command hquorum secret makes one")
 	listVar(fs, &o.Join, "join", nil,
 		"ZooKeeper to copy until hquorum move replaces it, host:port,…; this makes serve work like hquorum join").
 		in(peersGroup)
@@ -124,8 +124,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(peersGroup)
 	pathVar(fs, &o.Member.TLS.Key, "peer-key", "", "file with the key of --peer-cert").in(peersGroup)
 	wordVar(fs, &o.RelayListen, "relay-listen", RelayAuto,
-		"address where this server accepts writes forwarded by others: host:port, off, or auto: a member's peer "+
-			"port or, with --etcd-endpoints, any port at the host of --listen").
+		"address where this server accepts the writes that the others forward: host:port, off or auto; auto is the "+
+			"peer port or, with --etcd-endpoints, a free port at the host of --listen").
 		in(peersGroup)
 	textVar(fs, &o.RelayAdvertise, "relay-advertise", "",
 		"host:port where other servers reach --relay-listen; empty: found automatically").
@@ -134,8 +134,8 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(storageGroup).shared().minUnitless(minQuotaBytes)
 
 	millisVar(fs, &o.TickTime, "tick-time", 2*time.Second, time.Millisecond,
-		"ZooKeeper's tickTime. It sets the default shortest session (2 ticks), how stale a read may be (2), how long "+
-			"etcd may be silent (5), and when a server counts as dead (2 ticks and 2s)").
+		"ZooKeeper's tickTime; it sets the default shortest session (2 ticks), how stale a read may be (2 ticks), "+
+			"how long etcd may be silent (5 ticks), and when a server counts as dead (2 ticks and 2s)").
 		in(zooKeeperGroup).zooKey("tickTime").shared().minUnitless(50)
 	millisVar(fs, &o.MinSessionTimeout, "min-session-timeout", 0, 0, "shortest session timeout granted; 0: two ticks").
 		in(zooKeeperGroup).zooKey("minSessionTimeout").shared().minUnitless(1000)
@@ -204,7 +204,7 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 	sizeVar(fs, &o.History.Size, "history-size", 1e9, 1<<20, "largest size of the history").
 		in(storageGroup).minUnitless(1 << 20)
 	pathVar(fs, &o.History.Dir, "history-dir", "",
-		"directory of the history; empty: history in --data-dir").
+		"directory of the history; empty: the folder history in --data-dir").
 		in(storageGroup)
 
 	millisVar(fs, &o.DrainTimeout, "drain-timeout", 10*time.Second, 0,
@@ -212,23 +212,25 @@ func (o *Options) Register(fs *pflag.FlagSet) {
 		in(storageGroup).minUnitless(1000)
 	boolVar(fs, &o.RequireData, "require-data", false,
 		"refuse to start without data, for example if a volume is not mounted, instead of starting an empty "+
-			"quorum; beside zetcd's znodes, only --require-data=false starts one").
+			"quorum; if etcd holds zetcd's znodes, an empty quorum needs an explicit --require-data=false").
 		in(storageGroup)
 	boolVar(fs, &o.Restored, "restored", false,
-		"after restoring a backup or replacing a quorum: raise zxids by a day, start without a lost journal, and "+
-			"end the sessions from before a restore of your etcd (use once)").
+		"use for one start after restoring a backup or replacing a quorum; it advances the zxids by a day, lets the "+
+			"server start although its journal is lost, and ends the sessions from before a restore of your etcd").
 		in(storageGroup)
 	pathVar(fs, &o.AuditLog, "audit-log", "",
 		"file for ZooKeeper's audit log (audit.enable): who changed what; -: standard output; empty: none").
 		in(monitoringGroup)
-	wordVar(fs, &o.LogLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error").
+	wordVar(fs, &o.LogLevel, "log-level", "info", "lowest level of the messages to log: debug, info, warn or error",
+		"debug", "info", "warn", "error").
 		in(monitoringGroup)
 	textVar(fs, &o.TraceEndpoint, "trace-endpoint", "",
 		"URL that OpenTelemetry traces are sent to by OTLP/gRPC, such as http://127.0.0.1:4317; empty: that of "+
 			"OTEL_EXPORTER_OTLP_ENDPOINT, or none").
 		in(monitoringGroup)
 	fractionVar(fs, &o.TraceSample, "trace-sample", 0.01, "fraction of traces to send: 0 to 1").in(monitoringGroup)
-	wordVar(fs, &o.LogFormat, "log-format", "console", "console or json", "console", "json").in(monitoringGroup)
+	wordVar(fs, &o.LogFormat, "log-format", "console", "format of the log: console or json", "console", "json").
+		in(monitoringGroup)
 }
 
 // RegisterEtcd declares the flags for an external etcd.
@@ -278,7 +280,7 @@ func (o *Options) registerThrottle(fs *pflag.FlagSet) {
 		"connections allowed from all addresses together (maxCnxns); 0: no limit").
 		in(throttlingGroup).zooKey("maxCnxns")
 	intVar(fs, &t.Requests, "request-throttle-max-requests", 0, 0,
-		"most writes in progress from all clients; further writes wait; 0: no limit").
+		"maximum number of writes in progress from all clients; further writes wait; 0: no limit").
 		in(throttlingGroup).zooKey("request_throttle_max_requests")
 	millisVar(fs, &t.Stall, "request-throttle-stall-time", 100*time.Millisecond, time.Millisecond,
 		"how long a throttled write waits before the next try").

@@ -41,21 +41,25 @@ func (o *Options) registerTLS(fs *pflag.FlagSet) {
 		"file with the key of --tls-cert-file in PEM; empty: the key is in the same file").
 		in(tlsGroup)
 	textVar(fs, &t.Identity.Type, "tls-cert-type", "",
-		"PEM, PKCS12 or JKS; empty: by the file name, .p12, .pfx or .jks").
+		"format of --tls-cert-file: PEM, PKCS12 or JKS; empty: PEM, unless the name ends in .p12, .pfx or .jks").
 		in(tlsGroup).zooKey("ssl.keyStore.type")
 	secretVar(fs, &t.Identity.Password, "tls-cert-password",
-		"password of a PKCS12 or JKS (better: --tls-cert-password-file)").
+		"password of --tls-cert-file in PKCS12 or JKS (better: --tls-cert-password-file)").
 		in(tlsGroup).zooKey("ssl.keyStore.password")
-	pathVar(fs, &t.CertPasswordFile, "tls-cert-password-file", "", "file whose first line is the password").
+	pathVar(fs, &t.CertPasswordFile, "tls-cert-password-file", "",
+		"file whose first line is the password of --tls-cert-file").
 		in(tlsGroup).zooKey("ssl.keyStore.passwordPath")
 	pathVar(fs, &t.Trust.Path, "tls-client-ca-file", "",
 		"file with the CA certificates for clients: PEM, PKCS12 or JKS").
 		in(tlsGroup).zooKey("ssl.trustStore.location")
-	textVar(fs, &t.Trust.Type, "tls-client-ca-type", "", "as --tls-cert-type").
+	textVar(fs, &t.Trust.Type, "tls-client-ca-type", "",
+		"format of --tls-client-ca-file, with the same values as --tls-cert-type").
 		in(tlsGroup).zooKey("ssl.trustStore.type")
-	secretVar(fs, &t.Trust.Password, "tls-client-ca-password", "as --tls-cert-password").
+	secretVar(fs, &t.Trust.Password, "tls-client-ca-password",
+		"password of --tls-client-ca-file in PKCS12 or JKS").
 		in(tlsGroup).zooKey("ssl.trustStore.password")
-	pathVar(fs, &t.CAPasswordFile, "tls-client-ca-password-file", "", "as --tls-cert-password-file").
+	pathVar(fs, &t.CAPasswordFile, "tls-client-ca-password-file", "",
+		"file whose first line is the password of --tls-client-ca-file").
 		in(tlsGroup).zooKey("ssl.trustStore.passwordPath")
 	wordVar(fs, (*string)(&t.ClientAuth), "tls-client-auth", "need",
 		"whether clients must have a certificate (need), can have one (want) or are not asked (none) "+
@@ -69,7 +73,7 @@ func (o *Options) registerTLS(fs *pflag.FlagSet) {
 	boolVar(fs, &t.ClientAddress, "tls-client-address-verification", false,
 		"a client's certificate must name its IP address (ssl.clientHostnameVerification)").
 		in(tlsGroup)
-	intVar(fs, &o.MaxHandshakes, "tls-max-handshakes", 1000, 1, "most TLS handshakes at the same time").
+	intVar(fs, &o.MaxHandshakes, "tls-max-handshakes", 1000, 1, "maximum number of concurrent TLS handshakes").
 		in(tlsGroup).zooKey("netty.server.outstandingHandshake.limit")
 	millisVar(fs, &o.DetectTLS, "tls-detection-timeout", 5*time.Second, time.Millisecond,
 		"with --port-unification: how long to wait for a client's first bytes").

@@ -47,21 +47,22 @@ type databases struct {
 var (
 	backendInfo = prometheus.NewDesc("hquorum_backend_info", "Always 1: the kind of backend, and etcd's version.",
 		[]string{"kind", "version"}, nil)
-	backendUp     = prometheus.NewDesc("hquorum_backend_up", "1 if this member reports its status.", []string{"endpoint"}, nil)
+	backendUp = prometheus.NewDesc("hquorum_backend_up", "1 if this member of etcd reports its status.",
+		[]string{"endpoint"}, nil)
 	backendAlarms = prometheus.NewDesc("hquorum_backend_alarms",
-		"Alarms and errors that this member reports, such as a reached quota.", []string{"endpoint"}, nil)
-	databaseSize = prometheus.NewDesc("hquorum_database_size_bytes", "Size of this member's database file.",
+		"Alarms and errors that this member of etcd reports, such as a reached quota.", []string{"endpoint"}, nil)
+	databaseSize = prometheus.NewDesc("hquorum_database_size_bytes", "Size of this etcd member's database file.",
 		[]string{"endpoint"}, nil)
 	databaseInUse = prometheus.NewDesc("hquorum_database_in_use_bytes", "Bytes of the database file that are in use.",
 		[]string{"endpoint"}, nil)
 	databaseQuota = prometheus.NewDesc("hquorum_database_quota_bytes",
-		"Maximum size of the file; the default if etcd does not report it.", []string{"endpoint"}, nil)
-	backendLeader = prometheus.NewDesc("hquorum_backend_has_leader", "1 if this member knows a leader.",
+		"Maximum size of the database file; etcd's default if etcd does not report it.", []string{"endpoint"}, nil)
+	backendLeader = prometheus.NewDesc("hquorum_backend_has_leader", "1 if this member of etcd knows a leader.",
 		[]string{"endpoint"}, nil)
-	backendTerm = prometheus.NewDesc("hquorum_backend_raft_term", "This member's term, which rises with each election.",
-		[]string{"endpoint"}, nil)
+	backendTerm = prometheus.NewDesc("hquorum_backend_raft_term",
+		"The Raft term of this member of etcd, which rises with each election.", []string{"endpoint"}, nil)
 	backendFlush = prometheus.NewDesc("hquorum_backend_flush_seconds",
-		"How long this member's recent flushes took; 0 if that is not known.", []string{"endpoint"}, nil)
+		"How long this etcd member's recent flushes to disk took; 0 if that is not known.", []string{"endpoint"}, nil)
 
 	diskFlush = prometheus.NewDesc("hquorum_disk_flush_seconds",
 		"The median of the last flushes in this directory, or how long one has been hanging.", []string{"dir"}, nil)

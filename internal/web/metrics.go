@@ -15,28 +15,32 @@ var (
 	doctorProblems = prometheus.NewDesc("hquorum_doctor_problems",
 		"Problems that the doctor finds in this HBase cluster.", []string{"cluster", "severity"}, nil)
 	doctorSubjects = prometheus.NewDesc("hquorum_doctor_problem_subjects",
-		"Servers, tables or znodes that have this problem.", []string{"cluster", "rule", "name", "severity"}, nil)
+		"Servers, tables or znodes that have this problem, once it has lasted as long as its rule requires.",
+		[]string{"cluster", "rule", "name", "severity"}, nil)
 	doctorCauses = prometheus.NewDesc("hquorum_doctor_causes",
-		"Servers, tables or znodes that have this problem, unless another problem explains it. Early ones count.",
+		"Servers, tables or znodes that have this problem, unless another problem explains it. A problem counts as "+
+			"soon as the doctor shows it.",
 		[]string{"cluster", "rule", "name", "severity"}, nil)
 	mastersByState = prometheus.NewDesc("hquorum_hbase_masters",
 		"Masters in this state: active, backup or not_answering.", []string{"cluster", "state"}, nil)
 	serversByState = prometheus.NewDesc("hquorum_hbase_region_servers",
 		"Region servers in this state: up, not_answering, failed or stopped.", []string{"cluster", "state"}, nil)
 	masterReady = prometheus.NewDesc("hquorum_hbase_master_ready",
-		"1 if the active master has finished its initialization. Missing until it has answered.",
+		"1 if the active master has finished its initialization. Absent until it has answered.",
 		[]string{"cluster"}, nil)
 	regionsByState = prometheus.NewDesc("hquorum_hbase_regions",
-		"Regions of enabled tables in this state. Missing while the regions are not checked.",
+		"Regions of enabled tables in this state: open, in_transition, offline, missing or overlapping. Absent while "+
+			"the regions are not checked.",
 		[]string{"cluster", "state"}, nil)
 	verdictState = prometheus.NewDesc("hquorum_hbase_verdict",
-		"1 for the state of the verdict: healthy, unchecked, warning or critical.", []string{"cluster", "state"}, nil)
+		"1 for the doctor's verdict, and 0 for the other states: healthy, unchecked, warning or critical.",
+		[]string{"cluster", "state"}, nil)
 	peerEnabled = prometheus.NewDesc("hquorum_hbase_replication_peer_enabled",
 		"1 if this replication peer is enabled, and 0 if it is disabled.", []string{"cluster", "peer"}, nil)
 	peerLag = prometheus.NewDesc("hquorum_hbase_replication_lag_seconds",
-		"How far this peer is behind. Missing while that is not known.", []string{"cluster", "peer"}, nil)
+		"How far this replication peer is behind. Absent while that is not known.", []string{"cluster", "peer"}, nil)
 	peerWALs = prometheus.NewDesc("hquorum_hbase_replication_wals",
-		"Closed WALs that wait for this peer. Missing while that is not known.", []string{"cluster", "peer"}, nil)
+		"Closed WALs that wait for this peer. Absent while that is not known.", []string{"cluster", "peer"}, nil)
 )
 
 // clusterCollector exports the doctor's results as metrics.

@@ -21,9 +21,9 @@ const collectTimeout = 4 * time.Second
 
 var (
 	observerFailed = prometheus.NewDesc("hquorum_observer_failed",
-		"1 while this observing part hangs, or has not recovered from a panic.", []string{"part"}, nil)
+		"1 while this monitoring component hangs, or has not recovered from a panic.", []string{"part"}, nil)
 	observerPanics = prometheus.NewDesc("hquorum_observer_panics_total",
-		"Panics in this observing part.", []string{"part"}, nil)
+		"Panics in this monitoring component.", []string{"part"}, nil)
 )
 
 // Supervised returns a collector for the state of the parts, and for the metrics of c. If c panics or hangs, only its

@@ -154,8 +154,9 @@ const loginAdvice = "Remove the cause that the message names before you start an
 var loginRules = []Rule{
 	{
 		ID: "Q21", Name: "logins-refused", Severity: Warning, outage: canCause,
-		When: fillIn("hquorum has refused a login by SASL or TLS within %v, and Z3 does not report it. A client "+
-			"without credentials counts only if it had a session, or keeps trying.", rejectionAge),
+		When: fillIn("hquorum has refused a client's login by SASL or TLS in the last %v, and servers-locked-out "+
+			"(Z3) does not report it. A client without credentials counts only if it had a session, or keeps trying.",
+			rejectionAge),
 		Explanation: "A refused client cannot use the quorum, and Java's client does not repeat a login by SASL.",
 		Advice:      loginAdvice + endsAfter(rejectionAge),
 		check:       &check{find: refusedClients},

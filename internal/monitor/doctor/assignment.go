@@ -27,9 +27,11 @@ func assignment(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "A1", Name: "master-not-ready", Severity: Critical, outage: canCause,
-			When: fillIn("The active master is not ready. This is a warning at first, and critical after %v, or "+
-				"after %v if it waits for HDFS or for a dead server. When all of HBase starts, the warning waits "+
-				"that long too, and for as long as the master makes progress.", t.Starting, t.NotReady),
+			When: fillIn("The active master has not finished its initialization. This is a warning at first. It is "+
+				"critical after %v, or after %v if the master waits for HDFS or for a dead server. While the whole "+
+				"cluster starts, the warning is held back for that shorter time, and then while the master makes "+
+				"progress.",
+				t.Starting, t.NotReady),
 			Explanation: "A master becomes active first, and then initializes. Until it is ready, nobody can create " +
 				"or change tables, and regions may stay offline. Clients get \"Master is initializing\" or " +
 				"\"Server is not running yet\".",
@@ -49,7 +51,7 @@ func assignment(t Thresholds) []Rule {
 		},
 		{
 			ID: "A3", Name: "regions-on-dead-server", Severity: Critical, outage: canCause,
-			When: "hbase:meta records regions on a dead server, and the master has no procedure for that server.",
+			When: "hbase:meta lists regions on a dead server, and the master is not recovering that server.",
 			Explanation: "hbase:meta records regions as open or closing on a dead server, and the master does not " +
 				"recover that server. The regions stay offline. This happens after WALs or the master's data were " +
 				"deleted.",
@@ -68,8 +70,10 @@ func assignment(t Thresholds) []Rule {
 		},
 		{
 			ID: "A5", Name: "regions-offline", Severity: Critical, outage: canCause,
-			When: fillIn("A region of an enabled table is not open in two readings in a row. This is a warning at "+
-				"first, and critical after %v, or as soon as the master has no procedure for it.", maxUnavailable),
+			When: fillIn("Two checks in a row have found that a region of an enabled table is not open. This is a "+
+				"warning at first. It is critical after %v, or as soon as the master has no procedure that would "+
+				"open the region.",
+				maxUnavailable),
 			Explanation: "Regions of an enabled table are not open on a live server. Clients can neither read nor " +
 				"write their rows.",
 			Advice: askMaster,
@@ -77,7 +81,8 @@ func assignment(t Thresholds) []Rule {
 		},
 		{
 			ID: "A6", Name: "meta-hole-or-overlap", Severity: Critical, outage: canCause,
-			When: "hbase:meta has a hole or an overlap in two readings in a row. It becomes critical like A5.",
+			When: "Two checks in a row have found a hole or an overlap between a table's regions in hbase:meta. This " +
+				"is a warning at first, and becomes critical in the same way as regions-offline (A5).",
 			Explanation: "Each row of a table must belong to exactly one region in hbase:meta. Clients cannot find " +
 				"the rows in a hole. Where regions overlap, clients may use the wrong one.",
 			Advice: askMaster,
@@ -85,7 +90,8 @@ func assignment(t Thresholds) []Rule {
 		},
 		{
 			ID: "A7", Name: "procedure-stuck", Severity: Warning, outage: canCause,
-			When: fillIn("One step of a master's procedure has taken %v.", maxProcedureStep),
+			When: fillIn("One of the master's procedures has been at the same step for %v.",
+				maxProcedureStep),
 			Explanation: "The master creates tables, moves regions and recovers servers in procedures. It retries a " +
 				"step until it succeeds, and other work on the same table or server waits meanwhile.",
 			Advice: askMaster,

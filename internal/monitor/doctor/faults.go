@@ -19,9 +19,9 @@ func faults() []Rule {
 	return []Rule{
 		{
 			ID: "C6", Name: "reads-fail", Severity: Critical, outage: canCause,
-			When: "hquorum's own reads of a region fail for 10 s. It reads a few regions at a time, in turn. " +
-				"With " + textfmt.CountersOption() + ", it is a warning if a server only counts broken scans or " +
-				"wrong checksums, in three readings.",
+			When: "The test reads that hquorum sends to a few regions at a time have failed on a region for 10 s. " +
+				"With " + textfmt.CountersOption() + ", it is a warning if those reads work, but a server's " +
+				"counters show broken scans or wrong checksums in three checks.",
 			Explanation: "A region is open, but answers reads with an error. HBase does not repair that by itself.",
 			Advice: "Search the server's log for the exception. `hdfs fsck` on hbase.rootdir finds lost and corrupt " +
 				"blocks.",
@@ -29,8 +29,8 @@ func faults() []Rule {
 		},
 		{
 			ID: "C7", Name: "writes-rejected", Severity: Warning, outage: cannotCause,
-			When: "A server enforces a space quota, or counts new RegionTooBusyExceptions in three readings. " +
-				"The latter needs " + textfmt.CountersOption() + ".",
+			When: "A region server rejects writes because of a space quota. With " + textfmt.CountersOption() + ", " +
+				"it is also reported if a server's counters show new RegionTooBusyExceptions in three checks.",
 			Explanation: "HBase rejects writes to a region whose memstore is full, and to a table that exceeds its " +
 				"space quota.",
 			Advice: "Search the server's log for \"Over memstore limit\" and \"too many store files\", which name " +
@@ -47,7 +47,8 @@ func faults() []Rule {
 		},
 		{
 			ID: "C9", Name: "calls-fail", Severity: Info, outage: cannotCause,
-			When: "A server counts new exceptions in three readings, and hquorum finds no cause." + needsCounters,
+			When: "A region server's counters show new exceptions in three checks, and hquorum finds no cause. This " +
+				"needs " + textfmt.CountersOption() + ".",
 			Explanation: "Usually a client makes a mistake, such as naming a wrong column family. But a coprocessor " +
 				"that fails writes, or a lost block in the middle of a file, can look the same from outside.",
 			Advice: "Look in your clients' logs. The server logs each failed call if you set " +
@@ -56,8 +57,8 @@ func faults() []Rule {
 		},
 		{
 			ID: "C10", Name: "server-slow", Severity: Warning, outage: canCause,
-			When: "A region server or the active master has taken more than 1 s for three of hquorum's empty calls. " +
-				"Three fast answers in a row reset the count.",
+			When: "A region server or the active master has taken more than 1 s to answer three of hquorum's test " +
+				"calls, which ask for no data. Three fast answers in a row reset the count.",
 			Explanation: "An empty call takes milliseconds, unless the server pauses or has no free handler. " +
 				"Clients probably wait just as long.",
 			Advice: "Search the server's log for \"Detected pause\" and \"responseTooSlow\", and check its heap and " +

@@ -11,7 +11,8 @@ func locks(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "L1", Name: "hbck-lock", Severity: Info, outage: cannotCause,
-			When: "A tool has a znode below `master-maintenance`.",
+			When: "A tool such as hbck has put the master into maintenance mode, by creating a znode below " +
+				"`master-maintenance`.",
 			Explanation: "A tool, usually hbck of HBase 1, has asked the master to leave the regions alone. Until it " +
 				"ends, the master does not balance, normalize or clean up anything.",
 			Advice: "Wait for the tool to end. Its znode disappears with its session. `hquorum sessions --role tool` " +

@@ -30,9 +30,10 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M2", Name: "no-master", Severity: Critical, For: t.NoMaster, outage: canCause,
-			When: fillIn("HBase was not shut down, and no master is active. If it may have been stopped, and a "+
-				"backup is waiting, this is a warning for the first %v. Or a master has left before it had "+
-				"started HBase.", t.NoMaster),
+			When: fillIn("No master is active, although HBase was not shut down, or a master has exited while it was "+
+				"starting HBase. If a backup master is waiting after what may be a planned stop, this is a warning "+
+				"for the first %v.",
+				t.NoMaster),
 			Explanation: "Without an active master, HBase cannot start, regions of crashed servers stay offline, and " +
 				"nobody can create or change tables. Clients can still use the regions that are open. A failed " +
 				"start is reported until a master is active, and for 24 hours at most.",
@@ -43,8 +44,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M3", Name: "master-without-session", Severity: Critical, outage: canCause,
-			When: "The znode `master` has no live session. If its session comes from another host, this is a " +
-				"notice, unless the master answers.",
+			When: "The znode `master` does not belong to a live session. It is only a notice if the session is alive " +
+				"but comes from another host than the one in the znode, and the master does not answer there.",
 			Explanation: "The znode `master` is the lock of the election. HBase makes it ephemeral, so that it " +
 				"disappears with its owner's session. Without a session it stays forever: no master can be elected, " +
 				"and all clients talk to a master that may not exist.",
@@ -54,7 +55,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M4", Name: "master-data-malformed", Severity: Critical, outage: canCause,
-			When: "The znode `master` names no server process. If only HBase's header is missing, this is a warning.",
+			When: "The data of the znode `master` does not identify a master. If it only lacks HBase's header, this " +
+				"is a warning.",
 			Explanation: "All clients read the master's address from this znode. If its data is malformed, a backup " +
 				"master retries without a pause and floods its log with stack traces. If its data is null, a " +
 				"starting master dies of a stack overflow. If only HBase's header is missing, Java clients can still " +
@@ -78,8 +80,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M6", Name: "master-flapping", Severity: Warning, outage: cannotCause,
-			When: fillIn("%v masters were elected within %v, none of them after an orderly exit. A master that "+
-				"was stopped can look like one that crashed, so neither counts, nor one whose cause is unknown.",
+			When: fillIn("%v masters were elected within %v, each because the one before had failed. A master that "+
+				"may have been stopped on purpose does not count, nor does one that left for an unknown reason.",
 				t.Elections, t.ElectionsWithin),
 			Explanation: "Several masters were elected within a few minutes. Each new one reads the state of the " +
 				"cluster again and restarts unfinished work. Often the same fault kills one after the other.",
@@ -89,7 +91,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M7", Name: "stale-backup-master", Severity: Info, For: t.StaleBackup, outage: cannotCause,
-			When: fillIn("The active master, or an earlier process, has been listed as a backup master for %v.",
+			When: fillIn("The active master, or an earlier process at a master's address, has been listed as a "+
+				"backup master for %v.",
 				t.StaleBackup),
 			Explanation: "A master deletes its backup znode right after it has won the election. If the znode stays, " +
 				"or belongs to an earlier process at the same address, it shows a backup master that does not exist.",
@@ -99,8 +102,8 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M8", Name: "job-in-master-election", Severity: Critical, outage: canCause,
-			When: "A Go program is the active master among Java servers. While it waits as a backup, this is a " +
-				"warning.",
+			When: "A Go program or `hquorum elect campaign` has won the master election of a Java HBase. While it " +
+				"only waits as a backup master, this is a warning.",
 			Explanation: "A job that campaigns under HBase's parent znode competes with HBase's masters. While it is " +
 				"the active master, the backup masters keep waiting: regions of crashed servers stay offline, and " +
 				"nobody can create or change tables.",
@@ -110,8 +113,10 @@ func masters(t Thresholds) []Rule {
 		},
 		{
 			ID: "M9", Name: "no-backup-master", Severity: Warning, For: 30 * time.Second, outage: cannotCause,
-			When: fillIn("A master has been down for 30 s, and no backup is left. If it closed its session, this is "+
-				"a notice. If it was stopped or crashed, it is a notice for the first %v.", t.Recent),
+			When: fillIn("A master has been down for 30 s, and no backup master is left. This is only a notice if "+
+				"the master closed its session when it left. If it may have been stopped on purpose, it is a notice "+
+				"for the first %v.",
+				t.Recent),
 			Explanation: "If the active master fails too, nothing takes over. The warning lasts for 24 hours, and " +
 				"the notice for one.",
 			Advice: "Check the log of the master that is down, and start it again: `hbase-daemon.sh start master`.",

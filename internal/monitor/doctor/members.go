@@ -47,7 +47,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q2", Name: "member-down", Severity: Warning, outage: canCause,
-		When:        "A member is down or has stepped aside, and the others still have a majority.",
+		When: "A member is down, or has sent its clients to the others because it is slow. The others still have a " +
+			"majority.",
 		Explanation: "The quorum still has its majority, but less to spare.",
 		Advice: "Start the member, or replace its machine. If it has left for good, run `hquorum member remove`: " +
 			"until then it counts as a voter. Restart no other member meanwhile.",
@@ -92,7 +93,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q8", Name: "peer-port-open", Severity: Warning, outage: cannotCause,
-		When:        "The quorum is switching to a secret, and a member's peer port still works without TLS.",
+		When: "The members are being switched to a shared secret, and one of them still accepts connections without " +
+			"TLS at its peer port.",
 		Explanation: "Anyone who can reach such a port can join the quorum and read everything.",
 		Advice: "Finish the switch: restart each member with --members and --secret-file. Remove a member that " +
 			"will never start with `hquorum member remove`.",
@@ -108,8 +110,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q10", Name: "writes-lost", Severity: Critical, outage: canCause,
-		When: "The quorum has gone on from older data, and lacks writes that it had acknowledged. After " +
-			"`hquorum member survive`, it may lack some.",
+		When: "The quorum has restarted from older data, and lacks writes that it had acknowledged. It is also " +
+			"reported after `hquorum member survive`, which may lose writes.",
 		Explanation: "HBase has acted on writes that the quorum no longer has. The location of hbase:meta, the " +
 			"states of tables and the list of servers may be stale. Replication queues may lack WALs, whose edits " +
 			"then never reach the peers.",
@@ -135,7 +137,7 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q13", Name: "quorums-mixed", Severity: Critical, outage: canCause,
-		When: "The listed servers belong to different quorums.",
+		When: "The servers that are listed as one quorum belong to different quorums.",
 		Explanation: "Clients with this list see one tree or another, depending on the server that they reach. " +
 			"HBase can then have two active masters.",
 		Advice: "List the servers of one quorum only, for hquorum and in hbase.zookeeper.quorum. If they should be " +
@@ -154,8 +156,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q15", Name: "storage-fails", Severity: Critical, outage: canCause,
-		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login; or the stored data is " +
-			"damaged; or one server has seen writes that the others' etcd lacks.",
+		When: "etcd is full, has another alarm, or refuses hquorum's certificate or login. It is also reported if " +
+			"the stored data is damaged, or if one server has seen writes that etcd no longer has.",
 		Explanation: "Clients cannot write, or writes may be lost, or only the servers still have the tree.",
 		Advice: "Do what the message says. If data is damaged, restart no server before you have run " +
 			"`hquorum snapshot save --data-dir` on one that is running.",
@@ -224,7 +226,8 @@ var memberRules = slices.Concat([]Rule{
 	},
 	{
 		ID: "Q25", Name: "restored-left-over", Severity: Warning, outage: cannotCause,
-		When: "A member was started with --restored twice in a row, or has no data directory to remember that.",
+		When: "A member was started with --restored twice in a row. It is also reported after one such start if the " +
+			"member has no data directory in which to record it.",
 		Explanation: "That option is for one start. While it stays, a server may end all sessions without need, " +
 			"or accept a loss of data that it would otherwise refuse.",
 		Advice: "Remove --restored from the member's options, or HQUORUM_RESTORED from /etc/hquorum/hquorum.env. " +

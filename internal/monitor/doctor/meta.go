@@ -51,8 +51,9 @@ func metaAndTables(t Thresholds) []Rule {
 		},
 		{
 			ID: "T4", Name: "table-turning", Severity: Warning, For: t.TableTurning, outage: cannotCause,
-			When: fillIn("A table has been ENABLING or DISABLING for %v, or is so without a procedure of the "+
-				"master.", t.TableTurning),
+			When: fillIn("A table has been ENABLING or DISABLING for %v, or is in such a state although the master "+
+				"is not working on it.",
+				t.TableTurning),
 			Explanation: "A table is being enabled or disabled, and this does not finish. Until it does, nobody can " +
 				"change the table, and only some of its regions serve. Up to HBase 1.x the znode decides the table's " +
 				"state. In 2.x it is a copy of what hbase:meta says.",

@@ -21,8 +21,8 @@ func reachability(Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "C1", Name: "server-not-answering", Severity: Critical, outage: canCause,
-			When: "A server holds its session, but has not answered a call. For a backup master, and for a region " +
-				"server without regions, this is a warning.",
+			When: "A master or region server still has its session, but does not answer hquorum's calls. For a " +
+				"backup master, and for a region server without regions, this is a warning.",
 			Explanation: "The server keeps its session, so HBase counts it as live and does not move its regions. " +
 				"But requests to it time out or are rejected.",
 			Advice: "Take a thread dump (`jstack PID`), and look in the server's log. The usual causes are a long " +

@@ -58,8 +58,9 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R4", Name: "rs-znode-unseen-by-master", Severity: Warning, For: 5 * time.Second, outage: canCause,
-			When: "For 5 s, a znode below `rs` has belonged to another kind of program. A session from another " +
-				"host is a notice, unless the server answers.",
+			When: "For 5 s, there has been a znode below `rs` that no region server wrote. It is only a notice if a " +
+				"region server wrote it from another host than the one that it names. A server that answers calls " +
+				"is not reported.",
 			Explanation: "The master knows a region server by its reports over RPC, and only logs a new znode. But a " +
 				"new master takes every znode below `rs` for a server, so it would assign regions to this one.",
 			Advice: "If the program that wrote the znode is not a region server, let it delete the znode. If it is " +
@@ -69,7 +70,8 @@ func regionServers(t Thresholds) []Rule {
 		{
 			ID: "R5", Name: "mass-expiry", Severity: Critical, outage: canCause,
 			When: fillIn("%v region servers have lost their sessions within one session timeout. Two are enough if "+
-				"they are %v of all.", t.MassCount, t.MassShare),
+				"they are at least %v of the cluster's region servers.",
+				t.MassCount, t.MassShare),
 			Explanation: "When many servers are lost together, the cause is usually something that they share: " +
 				"a machine, a rack, the network or the quorum. HBase recovers all their regions at once, " +
 				"and that load can bring down more servers.",
@@ -79,9 +81,11 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R6", Name: "session-near-expiry", Severity: Warning, outage: canCause,
-			When: fillIn("A server has been silent for %v of its session timeout. A shorter silence is a notice at "+
-				"most, unless a region server or the active master is known to be paused. It is critical at once if "+
-				"the server has lost its connection, and its port accepts none.", t.NearExpiry),
+			When: fillIn("A master or region server has sent no heartbeat for %v of its session timeout. An overdue "+
+				"heartbeat is a notice before that, or a warning if a region server or the active master is known "+
+				"to be paused. It is critical at once if such a server has lost its connection, and its RPC port "+
+				"accepts no new ones.",
+				t.NearExpiry),
 			Explanation: "HBase's client pings the quorum after a third of the session's timeout. A server that " +
 				"does not is dead, paused or cut off. HBase replaces it only when its session has ended, and a " +
 				"server that still runs then aborts.",
@@ -104,8 +108,9 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R8", Name: "no-region-servers", Severity: Critical, For: t.NoServers, outage: canCause,
-			When: fillIn("HBase was not shut down, and has no region server. For the first %v, this is a warning, "+
-				"or nothing if HBase is starting.", t.NoServers),
+			When: fillIn("No region server is running, although HBase was not shut down. For the first %v, this is a "+
+				"warning, and it is not reported if HBase is starting.",
+				t.NoServers),
 			Explanation: "The cluster is up, because the znode `running` exists, but it has no region server. " +
 				"Clients cannot read or write anything.",
 			Advice: findServers,
@@ -113,9 +118,10 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R9", Name: "crash-unseen", Severity: Info, outage: cannotCause,
-			When: "hquorum cannot or may not connect to a server's RPC port, a proxy answers for that port, a " +
-				"firewall hides whether one does, or hquorum cannot keep the connection that " +
-				textfmt.ServeFlags("--unreachable-timeout") + " needs.",
+			When: "hquorum would not notice if a server crashed, because it cannot or may not connect to the " +
+				"server's RPC port, or cannot rule out that a proxy answers there. With " +
+				textfmt.ServeFlags("--unreachable-timeout") + ", it is also reported if hquorum cannot keep a " +
+				"connection to that port open.",
 			Explanation: "To notice that a server has crashed, hquorum connects to the RPC port that the server's " +
 				"znode names. That does not work for this one. So if it crashes, hquorum notices it only " +
 				"after the session's timeout, and until then its regions are offline.",
@@ -127,7 +133,8 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R10", Name: "wrong-crash-verdict", Severity: Critical, outage: canCause,
-			When: "A server has come back after hquorum declared it crashed.",
+			When: "hquorum has ended a server's session because the server seemed to have crashed, but the same " +
+				"process has connected again.",
 			Explanation: "hquorum ended the session of a living server, because something between them made it " +
 				"look crashed. The server aborts. Until then clients may have read stale rows from it, " +
 				"and if its WALs are not on HDFS, puts may be lost. hquorum now waits for the session's " +
@@ -150,8 +157,9 @@ func regionServers(t Thresholds) []Rule {
 		},
 		{
 			ID: "R12", Name: "restart-loop", Severity: Critical, outage: canCause,
-			When: "A server has died 3 times in a row, each time within 2 min of its start. 5 failures in a row, " +
-				"each within 10 min of a start, are a warning, or a notice for a master that may have been stopped.",
+			When: "A server has died 3 times in a row, each time within 2 min of its start. It is a warning if a " +
+				"server has died 5 times in a row, each time within 10 min of its start, or a notice if that is a " +
+				"master that may have been stopped on purpose.",
 			Explanation: "A server dies soon after each start, and a supervisor starts it again. It looks well in " +
 				"between, but its regions go offline every time.",
 			Advice: "Search the server's log for \"ABORTING\", and the kernel's log for the OOM killer. If several " +

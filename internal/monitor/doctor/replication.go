@@ -24,7 +24,8 @@ func replication(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "P1", Name: "queue-unclaimed", Severity: Warning, For: t.Unclaimed, outage: cannotCause,
-			When: fillIn("No server has claimed the queues of a dead server for %v.", t.Unclaimed),
+			When: fillIn("No region server has taken over the replication queues of a dead one for %v.",
+				t.Unclaimed),
 			Explanation: "The replication queues of a dead region server wait until another server claims them. " +
 				"Until then, their edits are not shipped, and their WALs stay in HDFS.",
 			Advice: "To see the queues, run `hquorum replication`. From HBase 2.5 on, the master assigns them: look " +
@@ -34,7 +35,8 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P2", Name: "queue-orphaned", Severity: Warning, For: t.Orphaned, outage: cannotCause,
-			When: fillIn("A queue has outlived its peer by %v.", t.Orphaned),
+			When: fillIn("A replication queue still exists %v after its peer was removed.",
+				t.Orphaned),
 			Explanation: "Queues belong to a peer that does not exist. Nothing ships or deletes them, and the WALs " +
 				"that they list are never cleaned up, so HDFS fills up.",
 			Advice: "To see them, run `hquorum replication --orphans`. Compare that with `list_peers` in `hbase " +
@@ -44,8 +46,9 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P3", Name: "replication-stalled", Severity: Warning, outage: cannotCause,
-			When: fillIn("A peer is over 5 min behind, and is not catching up. If its lag is not known: nothing "+
-				"is being shipped from a WAL that was closed %v ago.", t.StalePosition),
+			When: fillIn("A replication peer is more than 5 min behind, and is not catching up. If the lag is not "+
+				"known, it is reported when nothing is being shipped from a WAL that was closed %v ago.",
+				t.StalePosition),
 			Explanation: "The other cluster lacks the latest edits, and the WALs that hold them pile up in HDFS.",
 			Advice: "`hquorum replication` shows the queues. Look for ReplicationSource in the log of the region " +
 				"server: is the other cluster up and reachable, and do the tables and their column families exist " +
@@ -54,7 +57,8 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P4", Name: "queue-claimed-often", Severity: Info, outage: cannotCause,
-			When: fillIn("A queue has passed through more than %v servers.", t.Claims),
+			When: fillIn("A replication queue has been taken over from a dead region server more than %v times.",
+				t.Claims),
 			Explanation: "A queue has passed from one dead server to the next several times, and its name grows each " +
 				"time. Servers die faster than they ship their edits.",
 			Advice: "To find out why region servers die, run `hquorum rs --dead`. The queue itself is shipped like " +
@@ -85,8 +89,9 @@ func replication(t Thresholds) []Rule {
 		},
 		{
 			ID: "P7", Name: "queue-too-long-to-claim", Severity: Warning, outage: canCause,
-			When: fillIn("A queue has more than %v of the WALs that a server can claim. It is critical once the "+
-				"quorum would refuse the claim.", t.ListingWarning),
+			When: fillIn("A replication queue has more than %v of the WALs that another region server could take "+
+				"over in one request. It is critical once the quorum would refuse that request.",
+				t.ListingWarning),
 			Explanation: "When a region server of HBase 1 or 2 stops, another one claims each of its queues with a " +
 				"single request. If that is too long for the quorum, all region servers abort in turn. The doctor " +
 				"assumes that HBase has the quorum's jute.maxbuffer.",

@@ -14,7 +14,7 @@ import (
 // its functions are pure.
 
 // SilenceUsage is the option's help.
-const SilenceUsage = "checks whose findings do not count: " +
+const SilenceUsage = "rules of the doctor whose findings do not count: " +
 	"RULE, RULE=HOST, RULE=HOST:PORT or RULE=TABLE, such as P3,R13=rs7"
 
 // SilencedNames are the subjects for which one rule is silenced. An empty name stands for all subjects.

@@ -16,8 +16,9 @@ func splitting(t Thresholds) []Rule {
 	return []Rule{
 		{
 			ID: "S1", Name: "split-task-stuck", Severity: Warning, For: t.SplitTask, outage: canCause,
-			When: fillIn("A task has made no progress for %v, or has waited %v for a dead server, or more than %v "+
-				"RESCAN znodes are left over.", t.SplitTask, t.DeadWorker, t.Rescans),
+			When: fillIn("The task of splitting a WAL has made no progress for %v, or has waited %v for a dead "+
+				"server. It is also reported if more than %v RESCAN znodes are left over.",
+				t.SplitTask, t.DeadWorker, t.Rescans),
 			Explanation: "The WAL of a dead server waits to be split, and until then the server's regions stay offline. A worker renews its task while it works, and the master " +
 				"gives the task of a dead worker to another one. HBase 2.4 and later split by procedures by default, so tasks there were left behind.",
 			Advice: "To see the tasks and their workers, run `hquorum tree $PARENT/splitWAL`. If the master is " +

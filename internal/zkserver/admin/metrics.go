@@ -44,10 +44,12 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	requests := prometheus.NewDesc("hquorum_request_seconds", "Time from request to reply.", []string{"kind"}, nil)
 	out <- histogram(requests, f.Traffic.ReadTimes, second, 14, 34, "read")
 	out <- histogram(requests, f.Traffic.WriteTimes, second, 14, 34, "write")
-	sizes := prometheus.NewDesc("hquorum_commit_batch_writes", "Writes in a transaction.", nil, nil)
+	sizes := prometheus.NewDesc("hquorum_commit_batch_writes", "Writes in a batch.", nil, nil)
 	out <- histogram(sizes, f.Batches, 1, 1, 11)
-	calls := prometheus.NewDesc("hquorum_store_call_seconds", "Time that the store took for a call that did not fail.", []string{"call"}, nil)
-	failures := prometheus.NewDesc("hquorum_store_failures_total", "Calls that the store failed.", []string{"call", "reason"}, nil)
+	calls := prometheus.NewDesc("hquorum_store_call_seconds", "Duration of successful calls to etcd or the journal.",
+		[]string{"call"}, nil)
+	failures := prometheus.NewDesc("hquorum_store_failures_total", "Failed calls to etcd or the journal.",
+		[]string{"call", "reason"}, nil)
 	for _, r := range f.Store {
 		out <- histogram(calls, r.Times, second, 14, 34, r.Call.String())
 		for reason, n := range r.Failed {

@@ -38,18 +38,18 @@ func (w *Words) metrics(f Figures) []metric {
 		average,
 		gauge("max_latency", "Longest time from request to reply, milliseconds.", float64(all.Max.Milliseconds())),
 		gauge("min_latency", "Shortest time from request to reply, milliseconds.", float64(all.Min.Milliseconds())),
-		gauge("packets_received", "Frames received from clients.", float64(t.Received)),
-		gauge("packets_sent", "Frames sent to clients.", float64(t.Sent)),
+		gauge("packets_received", "Packets received from clients.", float64(t.Received)),
+		gauge("packets_sent", "Packets sent to clients.", float64(t.Sent)),
 		gauge("num_alive_connections", "Client connections.", float64(f.Connections)),
-		gauge("outstanding_requests", "Requests that wait for the store.", float64(f.Outstanding)),
+		gauge("outstanding_requests", "Requests that wait for etcd.", float64(f.Outstanding)),
 		gauge("uptime", "Time since the start, milliseconds.", float64(f.Uptime.Milliseconds())),
 		gauge("znode_count", "Znodes, the root counted twice as in ZooKeeper.", float64(f.Nodes)),
 		gauge("watch_count", "Watches.", float64(w.source.Watches().Count())),
 		gauge("ephemerals_count", "Ephemeral znodes.", float64(f.Ephemerals)),
 		gauge("approximate_data_size", "Bytes of all paths and data.", float64(f.DataSize)),
-		gauge("global_sessions", "Sessions, those that other servers keep included.", float64(f.Sessions)),
-		gauge("local_sessions", "Always 0.", 0),
-		gauge("auth_failed_count", "Credentials refused.", float64(t.AuthFailed)),
+		gauge("global_sessions", "Sessions on all servers of the quorum.", float64(f.Sessions)),
+		gauge("local_sessions", "Always 0: there are no local sessions.", 0),
+		gauge("auth_failed_count", "Logins that were refused.", float64(t.AuthFailed)),
 		gauge("last_client_response_size", "Bytes of the latest reply.", float64(size(t.Replies.Last))),
 		gauge("max_client_response_size", "Bytes of the largest reply.", float64(size(t.Replies.Max))),
 		gauge("min_client_response_size", "Bytes of the smallest reply.", float64(size(t.Replies.Min))),
@@ -76,13 +76,14 @@ func (w *Words) metrics(f Figures) []metric {
 		count("cnxn_closed_without_zk_server_running", "Clients refused because the server is not serving.", t.Refused),
 		count("sessionless_connections_expired", "Connections that did not ask for a session in time.", t.Silent),
 		count("stale_sessions_expired", "Sessions that expired because their clients were silent.", f.Lives.Expired),
-		count("proposal_count", "Writes sent to the store.", f.Commits.Writes+f.Commits.Failed),
-		count("commit_count", "Writes committed to the store.", f.Commits.Writes),
+		count("proposal_count", "Writes sent to etcd.", f.Commits.Writes+f.Commits.Failed),
+		count("commit_count", "Writes committed to etcd.", f.Commits.Writes),
 	}
 	if w.source.Settings().Leads { // as in ZooKeeper, nobody else has them
 		list = append(list,
-			gauge("learners", "Servers that this one writes for.", float64(f.Followers)),
-			gauge("synced_followers", "Servers that this one writes for and that serve clients.", float64(f.Synced)))
+			gauge("learners", "Servers that forward their writes to this one.", float64(f.Followers)),
+			gauge("synced_followers", "Servers that forward their writes to this one and serve clients.",
+				float64(f.Synced)))
 	}
 	if files, most := descriptors(); most > 0 {
 		list = append(list,
@@ -98,38 +99,43 @@ func (w *Words) own(f Figures) []metric {
 		"The longest silence of a session of this server, as a fraction of its timeout.", f.Silent)
 	near.decimal = true
 	lag := gauge("hquorum_replica_lag_seconds",
-		"How long the tree in memory took to catch up with the store at the last check.", f.Lag.Seconds())
-	silence := gauge("hquorum_store_silence_seconds", "Time since the store last answered.", f.Silence.Seconds())
+		"How long the tree in memory took to catch up with etcd at the last check.", f.Lag.Seconds())
+	silence := gauge("hquorum_store_silence_seconds", "Time since etcd last answered.", f.Silence.Seconds())
 	lag.decimal, silence.decimal = true, true
 	return []metric{
 		gauge("hquorum_serving", "1 while clients are served.", flag(w.source.Serving() == nil)),
-		gauge("hquorum_read_only", "1 while only clients that allow it are served, for reading.", flag(w.source.ReadOnly())),
-		gauge("hquorum_storage_trouble", "1 while the store takes no writes, for example because it is full.", flag(w.source.Trouble() != nil)),
+		gauge("hquorum_read_only", "1 while the server is in read-only mode.", flag(w.source.ReadOnly())),
+		gauge("hquorum_storage_trouble", "1 while etcd takes no writes, for example because it is full.",
+			flag(w.source.Trouble() != nil)),
 		gauge("hquorum_storage_damaged", "1 while the stored data is known to be damaged.", flag(w.source.Damage() != nil)),
 		lag, silence, near,
-		gauge("hquorum_store_revision", "The store's revision that the tree in memory shows.", float64(f.Revision)),
-		gauge("hquorum_sessions", "Sessions that this server keeps.", float64(f.Owned)),
+		gauge("hquorum_store_revision", "The revision of etcd that the tree in memory shows.", float64(f.Revision)),
+		gauge("hquorum_sessions", "Sessions whose timeouts this server watches.", float64(f.Owned)),
 		gauge("hquorum_sessions_near_expiry", "Sessions of this server that were silent for two thirds of their timeout.", float64(f.NearExpiry)),
 		count("hquorum_sessions_opened_total", "Sessions opened here.", f.Lives.Opened),
 		count("hquorum_sessions_closed_total", "Sessions that their clients closed here.", f.Lives.Closed),
 		count("hquorum_sessions_expired_total",
 			"Sessions that this server ended because their clients were silent or had crashed.", f.Lives.Expired),
-		count("hquorum_sessions_crashed_total", "Of these, sessions whose clients' processes had crashed.", f.Lives.Crashed),
-		gauge("hquorum_crash_detection_paused", "1 while a wrong verdict keeps crash detection paused for a cluster.",
+		count("hquorum_sessions_crashed_total", "Sessions that this server ended because their clients had crashed.",
+			f.Lives.Crashed),
+		gauge("hquorum_crash_detection_paused",
+			"1 while crash detection is paused for a cluster, because it took a live server for crashed.",
 			flag(f.Mistakes > 0)),
-		count("hquorum_slow_requests_total", "Bursts of requests that took a second.", f.Traffic.Slow),
-		gauge("hquorum_commit_queued", "Writes that wait to be planned.", float64(f.Commits.Queued)),
-		count("hquorum_commit_batches_total", "Transactions committed to the store.", f.Commits.Batches),
-		count("hquorum_commit_writes_total", "Writes in those transactions.", f.Commits.Writes),
-		count("hquorum_commit_conflicts_total", "Batches planned again because another server wrote.", f.Commits.Conflicts),
-		count("hquorum_commit_retries_total", "Batches tried again because the store was unavailable.", f.Commits.Retries),
-		count("hquorum_commit_unknown_total", "Batches whose outcome the store did not report.", f.Commits.Unknown),
+		count("hquorum_slow_requests_total", "Times that requests of one connection took a second or more.",
+			f.Traffic.Slow),
+		gauge("hquorum_commit_queued", "Writes that wait for the next batch.", float64(f.Commits.Queued)),
+		count("hquorum_commit_batches_total", "Batches of writes committed to etcd.", f.Commits.Batches),
+		count("hquorum_commit_writes_total", "Writes in the batches committed to etcd.", f.Commits.Writes),
+		count("hquorum_commit_conflicts_total", "Batches that were redone because another server wrote first.",
+			f.Commits.Conflicts),
+		count("hquorum_commit_retries_total", "Batches tried again because etcd was unavailable.", f.Commits.Retries),
+		count("hquorum_commit_unknown_total", "Batches whose outcome etcd did not report.", f.Commits.Unknown),
 		count("hquorum_commit_failed_total", "Writes that ended without an answer.", f.Commits.Failed),
-		count("hquorum_commit_forwarded_total", "Writes that this server forwarded to the writer.",
+		count("hquorum_commit_forwarded_total", "Writes that this server forwarded to the one that writes for all.",
 			f.Commits.Forwarded),
-		count("hquorum_commit_relayed_total", "Writes that this server did for others.", f.Commits.Relayed),
+		count("hquorum_commit_relayed_total", "Writes that other servers forwarded to this one.", f.Commits.Relayed),
 		count("hquorum_quota_soft_exceeded_total", "Writes of this server beyond the soft limit of a quota.", f.Softly),
-		gauge("hquorum_writes_here", "1 while this server is the writer for all servers.", flag(f.WritesHere)),
+		gauge("hquorum_writes_here", "1 while this server writes for all servers.", flag(f.WritesHere)),
 	}
 }
 
@@ -156,7 +162,7 @@ const millisecond = 1e6 // nanoseconds
 // summaries returns the distributions.
 func (w *Words) summaries(f Figures) []summary {
 	told := func(name string, typ znode.EventType) summary {
-		return summary{name, "Watchers notified per event, for events that had watchers.",
+		return summary{name, "Watchers notified per event of this type, if it had any.",
 			false, 1, w.source.Watches().Told(typ).Snapshot(w.now())}
 	}
 	commit, load := f.call(metrics.Commit), f.call(metrics.Load)
@@ -166,8 +172,9 @@ func (w *Words) summaries(f Figures) []summary {
 	return []summary{
 		{"readlatency", "Time from request to reply of reads, milliseconds.", true, millisecond, f.Traffic.ReadTimes},
 		{"updatelatency", "Time from request to reply of writes, milliseconds.", true, millisecond, f.Traffic.WriteTimes},
-		{"quorum_ack_latency", "Time until the store has acknowledged a batch, milliseconds.", true, millisecond, commit},
-		{"sync_processor_queue_flush_time_ms", "Time that the store took for a batch, milliseconds.", true, millisecond, commit},
+		{"quorum_ack_latency", "Time until etcd has acknowledged a batch, milliseconds.", true, millisecond, commit},
+		{"sync_processor_queue_flush_time_ms", "Time that etcd took for a batch, milliseconds.",
+			true, millisecond, commit},
 		{"sync_processor_batch_size", "Writes in a batch.", false, 1, f.Batches},
 		{"request_throttle_queue_time_ms", "Time that writes wait for others to be answered, milliseconds; none without such a limit.", true, millisecond, f.Traffic.Throttled.QueueTimes},
 		{"connection_token_deficit", "Tokens missing when a session is requested; none without such a limit.",
