@@ -27,8 +27,7 @@
 //
 // The session's server decides whether the process has crashed. If that server dies together with the process, the
 // others do not wait for its lease to expire. Their idle connections are broken, so they ask it every second, and its
-// silence during the longer wait replaces the first condition. A server that runs version 1.0 never answers, so its
-// lease has to expire.
+// silence during the longer wait replaces the first condition.
 //
 // A paused process and a machine without power end no connection. To distinguish them (Machine), a Detector keeps a
 // second connection to the port, the keepalive connection, whose TCP keepalive probes only a running kernel answers. A
