@@ -108,7 +108,8 @@ func TestLookupsThatFail(t *testing.T) {
 		"meta silent": {func(q *sourcetest.Quorum) { appoint(q, silent, h.Master) }, "locate orders a",
 			[]string{"its server " + silent.Address() + " does not answer",
 				"check: its process holds its session but does not answer"}},
-		"no master": {func(q *sourcetest.Quorum) { q.Delete("/hbase/master") }, "schema orders", []string{"no master is active", "though 1 wait", "check: start a master"}},
+		"no master": {func(q *sourcetest.Quorum) { q.Delete("/hbase/master") }, "schema orders",
+			[]string{"no master is active", "though 1 wait", "check: start a master"}},
 		"master dead": {func(q *sourcetest.Quorum) { appoint(q, h.Meta, refused) }, "schema --all",
 			[]string{"the active master cannot be asked: " + refused.Address(), "nothing listens"}},
 	} {

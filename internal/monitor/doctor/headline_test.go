@@ -74,7 +74,7 @@ func TestCommonTroublesHaveShortHeadlines(t *testing.T) {
 			leave(p, server)
 		},
 		"all servers": func(p *cluster) {
-			for _, s := range append([]payload.ServerName{server}, rs[:]...) {
+			for _, s := range append([]payload.ServerName{server}, rs...) {
 				p.wait(time.Second / 3)
 				leave(p, s)
 			}

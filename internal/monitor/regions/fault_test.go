@@ -21,10 +21,12 @@ func TestUnproved(t *testing.T) {
 		fmt.Errorf("%w; %w", denied, unreachable): "HBase requires Kerberos",
 		unreachable: "the servers' principal and TLS in lookout.Options.RPC",
 	} {
-		if f := Explain(&locate.MetaError{Server: live, Err: err}); f.Kind != MetaFailed || !strings.Contains(f.Check, want) {
+		f := Explain(&locate.MetaError{Server: live, Err: err})
+		if f.Kind != MetaFailed || !strings.Contains(f.Check, want) {
 			t.Errorf("%v: %+v", err, f)
 		}
-		if f := Explain(&catalog.MasterError{Server: live, Err: err}); f.Kind != MasterFailed || !strings.Contains(f.Check, want) {
+		f = Explain(&catalog.MasterError{Server: live, Err: err})
+		if f.Kind != MasterFailed || !strings.Contains(f.Check, want) {
 			t.Errorf("%v: %+v", err, f)
 		}
 	}

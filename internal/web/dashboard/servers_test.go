@@ -134,7 +134,8 @@ func TestReplicationIsGreenOnlyWithEvidence(t *testing.T) {
 			{hbasemodel.PeerLag{LagMs: new(int64(540_000)), Stalled: true}, "warning", "9 min behind"},
 		} {
 			r.probe(func(p *hbasemodel.Probes) {
-				p.Reports = &hbasemodel.Reports{Expires: p.Census.Expires, Peers: map[string]hbasemodel.PeerLag{"dr": c.lag}}
+				peers := map[string]hbasemodel.PeerLag{"dr": c.lag}
+				p.Reports = &hbasemodel.Reports{Expires: p.Census.Expires, Peers: peers}
 			})
 			r.inOrder("/replication", `"cause `+c.class+`"`, c.words)
 			r.inOrder("/", `id="replication-brief"`, `"brief `+c.class+`"`, c.words, `id="quorum-brief"`)

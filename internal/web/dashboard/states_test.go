@@ -160,7 +160,8 @@ func TestSeveralClusters(t *testing.T) {
 		r.shows("/?cluster=/hbase", "<code>/other</code> <span class=\"dim\">down</span> <span class=\"badge critical\"")
 		r.shows("/servers?cluster=/nowhere", "rs0001.dc1.example")
 		_, front, _ := strings.Cut(r.page("/"), `id="clusters"`)
-		if worst, well := strings.Index(front, ">/other<"), strings.Index(front, ">/hbase<"); worst < 0 || worst > well {
+		worst, well := strings.Index(front, ">/other<"), strings.Index(front, ">/hbase<")
+		if worst < 0 || worst > well {
 			t.Errorf("got the critical cluster at %d and the other at %d, want the critical one first", worst, well)
 		}
 	})

@@ -227,7 +227,8 @@ func (v *pageView) Spread() (spread, error) {
 		}
 	}
 	all := slices.SortedFunc(maps.Values(byServer), func(a, b share) int {
-		return cmp.Or(cmp.Compare(b.KnownRequests(), a.KnownRequests()), b.Regions-a.Regions, cmp.Compare(a.Server, b.Server))
+		return cmp.Or(cmp.Compare(b.KnownRequests(), a.KnownRequests()), b.Regions-a.Regions,
+			cmp.Compare(a.Server, b.Server))
 	})
 	s.Keeping = regions.Keeping
 	s.Rows, s.Paging = pagedBy(v, "servers", sharesPerPage, all, nil)

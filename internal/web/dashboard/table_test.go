@@ -66,7 +66,8 @@ func TestTable(t *testing.T) {
 	b, q := tabled(t, h)
 	for query, texts := range map[string][]string{
 		"name=orders": {
-			"VERSIONS = 3", "BLOOMFILTER = ROW", "org.example.Audit", "on <b>2</b> servers", "create &#39;orders&#39;", "g\\x00",
+			"VERSIONS = 3", "BLOOMFILTER = ROW", "org.example.Audit", "on <b>2</b> servers",
+			"create &#39;orders&#39;", "g\\x00",
 			`href="server?name=rs0001.dc1.example%3A16020">rs0001.dc1.example:16020<`, "<h1>orders",
 			"1 region is not served", `<span class="cause critical">session expired</span>`,
 			`aria-current="page"> <span class="long">Tables`,

@@ -86,8 +86,9 @@ func (v *pageView) hurtTables() map[string][]cause {
 			}
 			all[g.Table] = append(all[g.Table], state)
 		}
+		fails := cause{"reads fail", "critical"}
 		for _, f := range v.Snapshot.Probes.Faults {
-			if fails := (cause{"reads fail", "critical"}); f.Kind == hbasemodel.ReadsFail && !slices.Contains(all[f.Table], fails) {
+			if f.Kind == hbasemodel.ReadsFail && !slices.Contains(all[f.Table], fails) {
 				all[f.Table] = append(all[f.Table], fails)
 			}
 		}

@@ -134,7 +134,8 @@ func (v *pageView) branch(path, name, goal string, level int) branch {
 	names := z.Children
 	shown := names[:min(len(names), maxChildren)]
 	if sought := v.sought(); path == v.Filtered() {
-		shown, b.Paging = pagedBy(v, "part", maxChildren, names, func(name string) bool { return contains(name, sought) })
+		matches := func(name string) bool { return contains(name, sought) }
+		shown, b.Paging = pagedBy(v, "part", maxChildren, names, matches)
 		names = shown
 	}
 	b.Unshown = len(names) - len(shown)

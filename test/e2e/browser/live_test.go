@@ -74,7 +74,9 @@ func TestOpenPagesStayTrue(t *testing.T) {
 		},
 		func() {
 			victim := []*process{p.master, p.backup, p.servers[1]}[random.IntN(3)]
-			pause(victim, map[string]string{"": "paused", "doctor": victim.name.Address(), serverPage(victim): "paused"})
+			pause(victim, map[string]string{
+				"": "paused", "doctor": victim.name.Address(), serverPage(victim): "paused",
+			})
 			checkStep(step{Name: "it continues", Shows: map[string]string{"": "Healthy"}})
 		},
 		func() {

@@ -28,7 +28,8 @@ func (s *Stage) probe(outage bool) {
 			},
 		}
 		p.Reports = &hbasemodel.Reports{
-			At: now, Expires: p.Census.Expires, Servers: map[string]hbasemodel.Load{}, Tables: map[string]hbasemodel.Load{},
+			At: now, Expires: p.Census.Expires,
+			Servers: map[string]hbasemodel.Load{}, Tables: map[string]hbasemodel.Load{},
 			Regions: map[string][]*hbasemodel.RegionLoad{}, Peers: map[string]hbasemodel.PeerLag{},
 		}
 		for _, peer := range seen.Replication.Peers.Rows {

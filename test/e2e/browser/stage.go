@@ -154,7 +154,9 @@ func down(time.Time) []incident.Absence {
 func NewStage(log zerolog.Logger) *Stage {
 	q := sourcetest.NewQuorum(time.Now)
 	l := monitor.New(monitor.Options{Quorum: q, PeerStatus: threeMembers{}, Log: log})
-	a := regions.New(regions.Options{Model: l.Model(), Away: l.Away, Log: log, RPC: hbaserpc.Options{Dial: dialLoopback}})
+	a := regions.New(regions.Options{
+		Model: l.Model(), Away: l.Away, Log: log, RPC: hbaserpc.Options{Dial: dialLoopback},
+	})
 	l.UseLocators(a)
 	page := dashboard.Handler(l, dashboard.Options{Log: log, Remembers: true, Load: busy, Down: down})
 	s := &Stage{Quorum: q, Page: page, l: l, atlas: a, props: props{log: log}}
