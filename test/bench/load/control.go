@@ -28,7 +28,7 @@ const controlTimeout = 30 * time.Second
 // Dial opens a session, trying again until ctx is done.
 func Dial(ctx context.Context, address string) (*Control, error) {
 	for {
-		c, err := dialOnce(ctx, address)
+		c, err := dialOnce(ctx, net.Dialer{}, address, 5*time.Second)
 		if err == nil {
 			return c, nil
 		}
@@ -40,16 +40,15 @@ func Dial(ctx context.Context, address string) (*Control, error) {
 	}
 }
 
-func dialOnce(ctx context.Context, address string) (*Control, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	var dialer net.Dialer
+// dialOnce opens a session. The connection and the session may each take up to limit.
+func dialOnce(ctx context.Context, dialer net.Dialer, address string, limit time.Duration) (*Control, error) {
+	dialer.Timeout = limit
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	c := &Control{conn: conn, reply: bufio.NewReader(conn)}
-	frame, err := c.exchange(connectFrame(int32(controlTimeout.Milliseconds())), 5*time.Second)
+	frame, err := c.exchange(connectFrame(int32(controlTimeout.Milliseconds())), limit)
 	if err == nil {
 		var id znode.SessionID
 		if id, _, err = granted(frame); err == nil && id == 0 {

@@ -30,9 +30,19 @@ func newSide(s *server.Server, pool *load.Pool, p report.Point, sessions int, pr
 	return &side{measurement{pool: pool, server: s, point: p}, programs}
 }
 
-// alternate measures each side in short turns, for a total of d or until a program ends. A server
-// is paused outside its turns, so its background work does not slow down the others.
-func (b *Bench) alternate(ctx context.Context, sides []*side, window int, d time.Duration) (err error) {
+// alternate measures the programs of each side in short turns, for a total of d or until a program ends.
+func (b *Bench) alternate(ctx context.Context, sides []*side, window int, d time.Duration) error {
+	return b.takeTurns(sides, d, func(s *side, d time.Duration) (bool, error) {
+		return b.addSteady(ctx, &s.measurement, window, func(i int) load.Program { return s.programs[i] }, d)
+	})
+}
+
+// turn measures a side for d, and reports whether it has nothing more to do.
+type turn func(s *side, d time.Duration) (over bool, err error)
+
+// takeTurns gives each side short turns, for a total of d. A server is paused outside its turns, so its background work
+// does not slow down the others.
+func (b *Bench) takeTurns(sides []*side, d time.Duration, play turn) (err error) {
 	turns := max(1, d/turnTime)
 	if len(sides) == 1 || b.Profiles != "" { // a profile is taken in one piece
 		turns = 1
@@ -42,7 +52,7 @@ func (b *Bench) alternate(ctx context.Context, sides []*side, window int, d time
 	}
 	order := slices.Clone(sides)
 	for left, over := turns, false; left > 0 && !over && err == nil; left-- {
-		over, err = b.turns(ctx, order, window, d/turns)
+		over, err = oneTurnEach(order, d/turns, play)
 		slices.Reverse(order)
 	}
 	for _, s := range sides {
@@ -51,13 +61,13 @@ func (b *Bench) alternate(ctx context.Context, sides []*side, window int, d time
 	return err
 }
 
-// turns gives each side one turn, and reports whether a program has ended.
-func (b *Bench) turns(ctx context.Context, sides []*side, window int, d time.Duration) (over bool, err error) {
+// oneTurnEach gives each side one turn, and reports whether one has nothing more to do.
+func oneTurnEach(sides []*side, d time.Duration, play turn) (over bool, err error) {
 	for _, s := range sides {
 		if err := s.server.Continue(); err != nil {
 			return false, err
 		}
-		ended, err := b.addSteady(ctx, &s.measurement, window, func(i int) load.Program { return s.programs[i] }, d)
+		ended, err := play(s, d)
 		if err = errors.Join(err, s.server.Pause()); err != nil {
 			return false, fmt.Errorf("%s: %w", s.server.Name, err)
 		}

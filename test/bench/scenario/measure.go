@@ -26,13 +26,20 @@ type measurement struct {
 
 // add measures while the function until runs.
 func (m *measurement) add(until func() error) error {
+	return m.addSample(func() (load.Sample, error) {
+		m.pool.Reset()
+		err := until()
+		return *m.pool.Sample(), err
+	})
+}
+
+// addSample adds the sample that take returns, and what the server has used meanwhile.
+func (m *measurement) addSample(take func() (load.Sample, error)) error {
 	before, err := readUsages(m.server)
 	if err != nil {
 		return err
 	}
-	m.pool.Reset()
-	err = until()
-	sample := m.pool.Sample()
+	sample, err := take()
 	after, err2 := readUsages(m.server)
 	if err = errors.Join(err, err2); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 )
 
 // Three returns the scenarios that compare quorums of three.
-func Three() []Scenario { return []Scenario{{"three", three}} }
+func Three() []Scenario { return []Scenario{{"three", three}, {"look-ups", LookUps}} }
 
 // ownParents is how many sessions may create under a parent of their own.
 const ownParents = 240
