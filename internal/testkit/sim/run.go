@@ -57,6 +57,7 @@ func Run(o Options) *Result {
 	out.notes = w.rec.Notes()
 	out.Forwarded = int(w.relay.forwarded)
 	w.rec.History().Late, w.rec.History().Stale = late, 2*w.config.TickTime
+	w.rec.History().FastStore = !o.Contention && !o.Distant
 	out.Violations = append(out.Violations, judge.Check(w.rec.History())...)
 	for _, c := range w.rec.History().Conns {
 		for _, e := range c.Log {

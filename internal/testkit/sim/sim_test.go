@@ -29,6 +29,7 @@ var (
 	flagDistant    = flag.Bool("distant", false, "with -seed: as TestDistant does")
 	flagLasting    = flag.Bool("lasting", false, "with -seed: as TestLasting does")
 	flagAside      = flag.Bool("aside", false, "with -seed: as TestAside does")
+	flagLookUps    = flag.Bool("lookups", false, "with -seed: as TestLookUps does")
 	flagProcs      = flag.Int("procs", 1, "processors to use: with more, seeds repeat less often")
 )
 
@@ -60,7 +61,7 @@ func TestSimulation(t *testing.T) {
 	if *flagSeed != 0 {
 		o.Seed, o.Journal, o.Contention, o.Disks = *flagSeed, *flagJournal, *flagContention, *flagDisks
 		o.Silence, o.Distant, o.Lasting, o.Aside = *flagSilence, *flagDistant, *flagLasting, *flagAside
-		o.Slow = *flagSlow
+		o.Slow, o.LookUps = *flagSlow, *flagLookUps
 		if testing.Verbose() {
 			console := zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, TimeFormat: "15:04:05.000000"}
 			o.Log = zerolog.New(console).With().Timestamp().Logger()
@@ -97,6 +98,17 @@ func TestContention(t *testing.T) {
 func TestDistant(t *testing.T) {
 	suite.In(t, suite.Quick, suite.Race, suite.Seeds)
 	checkSomeSeeds(t, Options{Distant: true})
+}
+
+// TestLookUps checks that the guarantees hold for sessions that are young when their server dies, stalls or is cut off.
+func TestLookUps(t *testing.T) {
+	suite.In(t, suite.Quick, suite.LongRace, suite.Seeds)
+	kinds := []Options{{}, {Silence: true}, {Journal: true}, {Contention: true}, {Distant: true}}
+	for i := range seedCount(5, 150) {
+		o := kinds[i%len(kinds)]
+		o.Seed, o.Steps, o.LookUps, o.Log = suite.Seed()+uint64(i), *flagSteps, true, zerolog.Nop()
+		t.Run(fmt.Sprint(o.Seed), func(t *testing.T) { checkOneSeed(t, o) })
+	}
 }
 
 // TestLasting checks that silent sessions end, and that living ones stay, under faults that never heal.

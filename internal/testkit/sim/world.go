@@ -49,6 +49,8 @@ type Options struct {
 	Lasting bool
 	// Aside makes servers step aside, rightly or not, and gives one client only the first server.
 	Aside bool
+	// LookUps adds clients whose sessions are always young, and that try to resume the sessions that they have closed.
+	LookUps bool
 	// Mutant breaks something on purpose.
 	Mutant Mutant
 }
@@ -96,8 +98,9 @@ type world struct {
 }
 
 const (
-	user    = "ann:secret"
-	clients = 5
+	user          = "ann:secret"
+	clients       = 5
+	lookUpClients = 2
 )
 
 // digestOf returns the ACL id for user:password in the digest scheme (DigestAuthenticationProvider).
@@ -184,6 +187,12 @@ func newWorld(o Options) *world {
 			_ = timeouts.Sleep(ctx, latency(c.Rand, 10*time.Millisecond))
 			c.Run(ctx)
 		})
+	}
+	if o.LookUps {
+		for i := range lookUpClients {
+			c := w.newClient(clients + i)
+			w.running.Go(func() { c.RunLookUps(ctx) })
+		}
 	}
 	return w
 }
@@ -313,7 +322,7 @@ func (r *Result) Report(o Options) string {
 	var flags []string
 	for name, set := range map[string]bool{
 		"journal": o.Journal, "contention": o.Contention, "disks": o.Disks, "silence": o.Silence,
-		"distant": o.Distant, "lasting": o.Lasting, "aside": o.Aside, "slow": o.Slow,
+		"distant": o.Distant, "lasting": o.Lasting, "aside": o.Aside, "slow": o.Slow, "lookups": o.LookUps,
 	} {
 		if set {
 			flags = append(flags, " -"+name)

@@ -27,6 +27,9 @@ var (
 	ErrBlocked = errors.New("commit: an earlier write of the session was not answered")
 )
 
+// MaxDelay is how long a Delayed write waits for another write.
+const MaxDelay = 20 * time.Millisecond
+
 // Write is a request for a change.
 type Write struct {
 	Request tree.Request
@@ -38,6 +41,9 @@ type Write struct {
 	// Term is the term for which another server forwarded the write to this one. The write is dropped when that term
 	// ends. Term is 0 for this server's own writes.
 	Term znode.Zxid
+	// Delayed means that no client waits for the write. It then waits for up to MaxDelay, to share a record with the next
+	// write. It keeps its place in the order.
+	Delayed bool
 
 	callerCtx   context.Context // if set and it ends before the write is sent, the write is dropped
 	submittedAt time.Time
@@ -72,6 +78,7 @@ func (o Outcome) Failure() error { return cmp.Or(o.Err, o.Result.Err) }
 // writes has arrived, instead of once for each write.
 type queue struct {
 	awake chan struct{} // capacity 1; signals that enough writes have arrived, or that the queue was closed
+	delay *time.Timer   // wakes the reader for delayed writes
 
 	mu            sync.Mutex
 	incoming      []*Write      // writes that the reader has not yet taken
@@ -81,7 +88,11 @@ type queue struct {
 	closed        bool
 }
 
-func newQueue() *queue { return &queue{awake: make(chan struct{}, 1)} }
+func newQueue() *queue {
+	q := &queue{awake: make(chan struct{}, 1)}
+	q.delay = time.AfterFunc(MaxDelay, q.wake)
+	return q
+}
 
 // put adds w. It blocks while QueueSize writes are waiting.
 func (q *queue) put(ctx context.Context, w *Write) error {
@@ -112,7 +123,11 @@ func (q *queue) tryPut(w *Write) (room <-chan struct{}, err error) {
 		return q.room, nil
 	}
 	q.incoming = append(q.incoming, w)
-	if q.wakeThreshold > 0 && len(q.incoming) >= q.wakeThreshold {
+	switch {
+	case w.Delayed && len(q.incoming) == 1:
+		q.delay.Reset(MaxDelay)
+	case w.Delayed: // it is taken with the first write
+	case q.wakeThreshold > 0 && len(q.incoming) >= q.wakeThreshold:
 		q.wakeThreshold = 0
 		q.wake()
 	}

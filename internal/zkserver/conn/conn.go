@@ -92,6 +92,8 @@ type Conn struct {
 	exchange sasl.Exchange // of SASL, once the client has begun
 	// registration is the Sessions.Registration under which the session was last claimed.
 	registration int64
+	// wrote says that the client has sent a write.
+	wrote bool
 	// stranger says that the client has asked for something that the Reserve is not for.
 	stranger bool
 	// saslWarned says that the client wants SASL where there is none.

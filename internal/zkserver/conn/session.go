@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,6 +83,9 @@ func (c *Conn) catchUp() error {
 // closeSession ends the session. The reply comes when its ephemeral znodes are
 // gone, then the connection is closed; what the client sent behind is dropped.
 func (c *Conn) closeSession(h proto.RequestHeader) error {
+	if c.resumed == 0 && !c.wrote && c.o.Sessions.EndShort(c.ctx, c.session) {
+		return cmp.Or(c.fail(h, proto.OK), errDone)
+	}
 	if err := c.addOutstanding(1); err != nil {
 		return err
 	}

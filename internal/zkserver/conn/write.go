@@ -42,6 +42,7 @@ type request struct {
 // submit hands a write over to the committer. It does not wait for the outcome:
 // the next write may follow at once, a read waits (waitForWrites).
 func (c *Conn) submit(h proto.RequestHeader, body []byte) error {
+	c.wrote = true
 	t := c.hub.throttle
 	if err := t.hold(len(body)); err != nil {
 		return err

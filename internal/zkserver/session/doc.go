@@ -11,6 +11,8 @@
 //     first marked as ending, which its client sees as expired. The steps follow at once. If they stall, another
 //     server continues.
 //   - A session that has ended, or was resumed on another server, loses its connection here.
+//   - The close of a short session that has only read is answered before it is stored (EndShort). Such a session can be
+//     resumed afterwards only if its server dies or cannot write in that moment.
 //
 // # Ownership
 //

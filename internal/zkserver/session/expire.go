@@ -26,8 +26,13 @@ const (
 //
 // An error means that the request was not submitted.
 func (m *Manager) End(ctx context.Context, s Session, done func(commit.Outcome)) error {
+	return m.end(ctx, s, false, done)
+}
+
+// end submits the client's close. delayed is as in commit.Write.
+func (m *Manager) end(ctx context.Context, s Session, delayed bool, done func(commit.Outcome)) error {
 	m.setClosing(s, true)
-	err := m.submitClose(ctx, m.request(s, m.closeRequest(s, false)), func(out commit.Outcome) {
+	w := m.closeWrite(m.request(s, m.closeRequest(s, false)), func(out commit.Outcome) {
 		if out.Failure() != nil {
 			m.setClosing(s, false)
 		} else {
@@ -35,6 +40,8 @@ func (m *Manager) End(ctx context.Context, s Session, done func(commit.Outcome))
 		}
 		done(out)
 	})
+	w.Delayed = delayed
+	err := m.o.Committer.Submit(ctx, w)
 	if err != nil {
 		m.setClosing(s, false)
 	}
@@ -65,14 +72,19 @@ func (m *Manager) closeRequest(s Session, expired bool) tree.CloseSession {
 // submitClose submits a CloseSession. It calls done when the session and all its znodes are gone, or the attempt has
 // failed.
 func (m *Manager) submitClose(ctx context.Context, end tree.Request, done func(commit.Outcome)) error {
-	return m.o.Committer.Submit(ctx, &commit.Write{Request: end, Done: func(out commit.Outcome) {
+	return m.o.Committer.Submit(ctx, m.closeWrite(end, done))
+}
+
+// closeWrite returns the write that submitClose submits.
+func (m *Manager) closeWrite(end tree.Request, done func(commit.Outcome)) *commit.Write {
+	return &commit.Write{Request: end, Done: func(out commit.Outcome) {
 		if errors.Is(out.Failure(), tree.ErrTooLarge) {
 			m.startClosingInSteps(end, done)
 			return
 		}
 		m.o.Ended(end.Session, &out)
 		done(out)
-	}})
+	}}
 }
 
 // expiryLoop expires sessions until Close.

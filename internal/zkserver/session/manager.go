@@ -66,6 +66,9 @@ type Manager struct {
 	renewErr      atomic.Pointer[error] // why the last renewal failed; it points to nil after a success
 	// askedToLeave has the IDs of the live sessions that were asked to leave since the server stepped aside.
 	askedToLeave sync.Map
+	// shortElsewhere has the sessions that other servers have opened and still own, with the moment until which each may
+	// be short.
+	shortElsewhere sync.Map
 
 	// mu guards the next group of fields, and the sessions and orphans in it. It may be taken under the replica's lock,
 	// and is not held while a connection is kicked.
@@ -85,6 +88,7 @@ type Manager struct {
 	orphans map[znode.SessionID]*orphan
 	// closingInSteps counts the calls of closeInSteps that are in progress. It has no entry of 0.
 	closingInSteps map[znode.SessionID]int
+	closesStoredBy time.Duration // when the closes that EndShort has submitted should be stored
 
 	// The channels have capacity 1.
 	wake        chan struct{} // makes expiryLoop scan again
@@ -113,6 +117,8 @@ type ownedSession struct {
 	conn    Conn          // the session's only connection, or nil; the one that it replaces is kicked
 	address string        // of the last connection
 	boundAt time.Duration // when it got that connection
+
+	shortUntil time.Duration // until then, EndShort may close the session
 
 	// No expiry is started while ending or closing is set.
 	ending         bool          // its expiry is in progress
@@ -156,7 +162,9 @@ func New(o Options) *Manager {
 func (m *Manager) Close() error {
 	m.mu.Lock() // startClosingInSteps must not add a goroutine during the wait
 	m.cancel()
+	pending := m.closesStoredBy - m.now()
 	m.mu.Unlock()
+	time.Sleep(pending) // the Committer is closed next
 	m.running.Wait()
 	return nil
 }
@@ -261,6 +269,7 @@ func (m *Manager) OnSession(id znode.SessionID, s *record.Session) {
 	if s == nil {
 		m.askedToLeave.Delete(id)
 	}
+	m.noteShort(id, s)
 	m.mu.RLock()
 	o := m.owned[id]
 	epoch := int64(0)

@@ -37,7 +37,7 @@ func (m *Manager) OpenInProcess(ctx context.Context, timeout time.Duration) (Ses
 }
 
 func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess bool) (Session, error) {
-	s, registration := Session{Timeout: m.negotiate(timeout)}, m.Registration()
+	s, registration, began := Session{Timeout: m.negotiate(timeout)}, m.Registration(), m.now()
 	_, _ = rand.Read(s.Password[:]) // never fails
 	if p := m.o.Replica.Provenance(); p.BootstrapZxid != 0 {
 		copy(s.Password[:], p.Tag[:])
@@ -59,6 +59,9 @@ func (m *Manager) open(ctx context.Context, timeout time.Duration, inProcess boo
 		switch {
 		case err == nil:
 			m.opened.Add(1)
+			if !inProcess { // that client's process may exit as soon as the close is answered
+				m.markShort(s.ID, began)
+			}
 			return s, nil
 		case !errors.Is(err, tree.ErrSessionExists):
 			return Session{}, fmt.Errorf("open a session: %w", err)
@@ -90,6 +93,9 @@ func (m *Manager) Resume(
 			m.Touch(id) // the client has been waiting
 			return s, nil
 		}
+	}
+	if err := m.awaitShortClose(ctx, id); err != nil {
+		return Session{}, err
 	}
 	return m.move(ctx, s, from)
 }

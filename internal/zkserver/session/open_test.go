@@ -452,8 +452,7 @@ func TestResumeThatWasOvertaken(t *testing.T) {
 		}))
 		b := start(t, "b", server.Open("", nil))
 		s, _ := b.open(maxTimeout)
-		time.Sleep(time.Millisecond)
-		synctest.Wait()
+		pass(2 * time.Second) // a does not wait for a close of the session any more
 		deaf.Store(true)
 		var err error
 		done := make(chan struct{})

@@ -63,6 +63,12 @@ var planted = []mutant{
 		"internal/zkserver/session/open.go", "subtle.ConstantTimeCompare(rec.Password[:], password) != 1 {",
 		"subtle.ConstantTimeCompare(rec.Password[:], password) != 1 && len(password) == 0 {",
 	}}},
+	{name: "a short session is resumed before its close is stored", faults: []string{"client-reset"}, edits: []edit{
+		{"internal/zkserver/session/short.go", "if !ok {", "if !ok || true {"},
+		// Other writes would store the close before the test's client is back.
+		{"internal/zkserver/session/short.go", "short && m.end(ctx, s, true, func(commit.Outcome) {}) == nil",
+			"short && time.AfterFunc(70*time.Millisecond, func() { _ = m.End(m.ctx, s, func(commit.Outcome) {}) }) != nil"},
+	}},
 	{name: "what may have been done is tried again", faults: []string{"shim-lost-answers"}, edits: []edit{
 		{"internal/zkserver/commit/applier.go", "return b.record.Head == rec.Head", "return false"},
 		{"internal/zkserver/replica/metadata.go", "return r.recentHeads[i] == h, true", "return false, true"},

@@ -118,6 +118,10 @@ func (w *world) startClients() {
 		w.addClient(fmt.Sprintf("e%d", i+1), -1, func(c *client, ctx context.Context) { c.elector(ctx, pace) })
 	}
 	w.working.Go(func() { w.tryWrongPasswords(w.work) })
+	for i := range 2 {
+		c := w.newClient(fmt.Sprintf("l%d", i+1), -1, w.newRand(), regionServerTimeout)
+		w.working.Go(func() { c.RunLookUps(w.work) })
+	}
 	serving, retire := context.WithCancel(w.ctx)
 	w.stopServers = retire
 	for i := range regionServers {

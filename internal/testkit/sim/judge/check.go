@@ -17,8 +17,10 @@ func Check(h *History) []Violation {
 		j.pipelines()
 		j.watches()
 		j.sessions()
+		j.denials()
 		j.departures()
 	}
+	j.revivals()
 	j.zxids()
 	slices.SortStableFunc(j.violations, func(a, b Violation) int { return cmp.Compare(a.Seq, b.Seq) })
 	return j.violations

@@ -76,6 +76,7 @@ func CheckClients(h *History) []Violation {
 	j := paired(h)
 	j.zxids()
 	j.dataWatches()
+	j.revivals()
 	return j.violations
 }
 

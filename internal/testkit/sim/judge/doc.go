@@ -26,7 +26,7 @@
 //	P10  watches: nothing missed, nothing twice, nothing strange
 //	P11  an event comes before any reply that could show the change
 //	P12  what a reconnected client's setWatches tells at once is what changed
-//	P13  an ephemeral znode is there if and only if its session is
+//	P13  an ephemeral znode is there if and only if its session is, and no session comes back
 //	P14  no session ends before its time, none lives on long after it
 //	P16  why an ephemeral znode is gone is kept, and is so
 //	P19  a page of the tree holds what the tree was
@@ -36,6 +36,7 @@
 //
 //   - a session may end later by as long as servers did not hear each other, who
 //     hand its end to one that writes for all;
+//   - the close of a short session may be lost if its server fails in that moment (resume.go);
 //   - a write may be answered with later Stats if the server had to read the whole store
 //     meanwhile (loaded);
 //   - which of several like requests without an answer was done (doubt).

@@ -29,6 +29,8 @@ type History struct {
 	// Late is how long after its time a session may end at most while nothing
 	// is in trouble.
 	Late time.Duration
+	// FastStore means that a write takes only milliseconds while nothing is in trouble.
+	FastStore bool
 	// Stale is how old the tree of a reply may be when its request is sent. 0 means that there is no limit.
 	Stale time.Duration
 }
@@ -157,7 +159,7 @@ func (c *call) write() bool { return isWrite(c.op.Code) }
 
 // done reports whether the request was answered to have changed the tree.
 func (c *call) done() bool {
-	if !c.ok() || !c.write() || !succeeded(c.op, answer{reply: c.got}) {
+	if !c.ok() || !c.write() || c.closesShort() || !succeeded(c.op, answer{reply: c.got}) {
 		return false
 	}
 	return c.op.Code != wire.Multi || slices.ContainsFunc(c.op.Ops, func(o wire.Op) bool { return o.Code != wire.Check })

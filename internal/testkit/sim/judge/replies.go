@@ -13,7 +13,7 @@ import (
 // zxid. Acknowledged writes were compared when they were replayed.
 func (j *court) replies() {
 	for _, c := range j.calls {
-		if !c.answered() || c.taken != 0 {
+		if !c.answered() || c.taken != 0 || c.closesShort() {
 			continue
 		}
 		switch c.op.Code {

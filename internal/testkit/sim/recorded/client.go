@@ -46,6 +46,7 @@ type Client struct {
 	password []byte
 	zxid     int64
 	closing  bool // closeSession was sent
+	looksUp  bool // see RunLookUps
 	conn     *connection
 }
 
@@ -215,6 +216,9 @@ func (c *Client) handleConnectResponse(conn *connection, r wire.ConnectResponse)
 			c.send(conn, op, nil)
 		}
 		conn.ready = true
+		if c.looksUp {
+			c.sendAll(nil, c.lookUp())
+		}
 	})
 	return nil
 }
@@ -279,7 +283,9 @@ func (c *Client) handleFrame(conn *connection, f wire.Frame) {
 	}
 	if s.op.Code == wire.CloseSession && f.Err == wire.OK {
 		conn.log.Open = false // the rest of the stream may be cut off anywhere
-		c.forget()
+		if !c.looksUp {
+			c.forget()
+		}
 	}
 	if s.answer != nil {
 		s.answer <- a
