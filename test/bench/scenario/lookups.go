@@ -15,6 +15,9 @@ const (
 	lookedUp = "/meta-region-server"
 	// stormClients look up at the same moment, as the tasks of a batch job do when it starts.
 	stormClients = 3000
+	// warmLookUps is how many look-ups it takes until three JVMs have compiled the code for them. Their rate rises
+	// so slowly that Bench.settle would stop much too early.
+	warmLookUps = 120_000
 )
 
 // LookUps compares three servers of each kind for clients that open a session, read one znode and close the session.
@@ -27,11 +30,15 @@ func LookUps(ctx context.Context, b *Bench) error {
 		if err := errors.Join(control.Create(lookedUp, make([]byte, 70)), control.Close()); err != nil {
 			return err
 		}
-		return b.settle(s, func(note func(op string, rate float64)) error {
-			sample, err := lookUpsAt(s, 48).Run(ctx, 4*warmTime)
-			note("look-up", sample.Rate())
-			return err
-		})
+		for done := uint64(0); done == 0 || done < warmLookUps && !b.Smoke; {
+			sample, err := lookUpsAt(s, 48).Run(ctx, 10*warmTime)
+			if err != nil {
+				return err
+			}
+			done += sample.Latency.Count()
+			b.say("%s warm-up: %d look-ups, %.0f/s", s.Name, done, sample.Rate())
+		}
+		return nil
 	}
 	return b.roundsOfAll(ctx, b.quorums(), prepare, func(servers []*server.Server, round int) error {
 		return b.whileResumed(ctx, func() error {
