@@ -12,8 +12,10 @@
 //     when the model of the quorum tells that the server's znode went. Those of a
 //     table are dropped when its state changes. All are asked for again when hbase:meta
 //     moves, or when the model lost sight of what happened;
-//   - while hbase:meta or the quorum cannot be asked, Locate gives the last known place
-//     within 100 ms, marked as Stale. Fresh, Regions and Part fail instead;
+//   - while the quorum is away, hbase:meta is asked where it last was. If that fails, the
+//     error matches both ErrMeta and ErrQuorum;
+//   - while hbase:meta cannot be asked, Locate gives the last known place within 100 ms,
+//     marked as Stale. Fresh, Regions and Part fail instead;
 //   - a region that moved between servers that live is found again after TTL, or at
 //     once after Forget or Fresh: no znode tells of it. Fresh leaves what is known of
 //     other regions;

@@ -29,9 +29,11 @@ func TestFailuresNameWhatIsAway(t *testing.T) {
 		says    string // M stands for hbase:meta's server
 		asked   int
 	}{
-		"the quorum": {
-			func(*stage, payload.ServerName) {}, Options{Away: func() error { return errAway }},
-			[]error{ErrQuorum, errAway}, `locate t1 "h": the quorum is unreachable: 127.0.0.1:2181 refuses`, 0,
+		"the quorum, and meta has moved": {
+			func(s *stage, _ payload.ServerName) { s.PlaceMeta(rs1) },
+			Options{Away: func() error { return errAway }, Retries: hbaserpc.Retries{Attempts: 1}},
+			[]error{ErrQuorum, errAway, ErrMeta},
+			`locate t1 "h": the quorum is unreachable: 127.0.0.1:2181 refuses; hbase:meta cannot be read`, 0,
 		},
 		"no such parent": {
 			func(*stage, payload.ServerName) {}, Options{Parent: "hbase2/"},

@@ -133,8 +133,8 @@ func (l *Locator) Close() {
 // context's, and hbaserpc's inside; they name what is unreachable. That the server
 // is gone, or that the table is disabled, is no error: Location.Err tells.
 //
-// While hbase:meta or the quorum cannot be asked, Locate gives the last known place (Location.Stale), unless that
-// server is known to be gone. It waits at most 100 ms for a newer answer.
+// While the quorum is away, look-ups ask hbase:meta where it last was. If hbase:meta cannot be asked, Locate gives the
+// last known place (Location.Stale), unless that server is known to be gone. It waits at most 100 ms for a newer answer.
 func (l *Locator) Locate(ctx context.Context, table payload.TableName, row []byte) (Location, error) {
 	table = named(table)
 	if table == MetaTable {
@@ -157,7 +157,7 @@ func (l *Locator) Locate(ctx context.Context, table payload.TableName, row []byt
 func (l *Locator) Fresh(ctx context.Context, table payload.TableName, row []byte) (Location, error) {
 	table = named(table)
 	if table == MetaTable {
-		return l.meta(ctx)
+		return l.freshMeta(ctx)
 	}
 	since := l.o.Now()
 	l.cache.expireRow(table, row)
@@ -298,7 +298,7 @@ func (l *Locator) Part(ctx context.Context, table payload.TableName, from []byte
 func (l *Locator) scan(ctx context.Context, table payload.TableName, from []byte, most int, whole bool) (part []Location, more bool, err error) {
 	table = named(table)
 	if table == MetaTable {
-		at, err := l.meta(ctx)
+		at, err := l.freshMeta(ctx)
 		if err != nil {
 			return nil, false, err
 		}
@@ -338,13 +338,16 @@ func (l *Locator) fail(table payload.TableName, row string, err error) error {
 	if l.ctx.Err() != nil {
 		return ErrClosed
 	}
+	if away := l.quorum.Err(); away != nil && errors.Is(err, ErrMeta) { // hbase:meta may have moved unseen
+		err = fmt.Errorf("%w; %w", away, err)
+	}
 	if row == "" {
 		return fmt.Errorf("locate %s: %w", table, err)
 	}
 	return fmt.Errorf("locate %s %.200q: %w", table, row, err)
 }
 
-// meta finds hbase:meta itself.
+// meta finds hbase:meta itself. While the quorum is away, the answer is Stale.
 func (l *Locator) meta(ctx context.Context) (Location, error) {
 	if err := l.quorum.AwaitFirstAttempt(ctx); err != nil {
 		return Location{}, l.fail(MetaTable, "", err)
@@ -357,7 +360,21 @@ func (l *Locator) meta(ctx context.Context) (Location, error) {
 	if m.ServerLives {
 		server = Live
 	}
-	return l.location(metaRegion(m.Server, m.State), server, false, l.o.Now()), nil
+	at := l.location(metaRegion(m.Server, m.State), server, false, l.o.Now())
+	if l.quorum.Away() != nil {
+		seen, _ := l.quorum.Observed()
+		at.Cached, at.Stale, at.Read = true, true, seen.At
+	}
+	return at, nil
+}
+
+// freshMeta is like meta, but fails while the quorum is away: nobody else knows where hbase:meta is.
+func (l *Locator) freshMeta(ctx context.Context) (Location, error) {
+	at, err := l.meta(ctx)
+	if at.Stale {
+		return Location{}, l.fail(MetaTable, "", cmp.Or(l.quorum.Err(), ErrQuorum))
+	}
+	return at, err
 }
 
 // Forget forgets what is known of a table, or all for the zero value. For one region that

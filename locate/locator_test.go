@@ -313,6 +313,23 @@ func TestQuorumComesAndGoes(t *testing.T) {
 	if got := text(l.Locate(t.Context(), t1, nil)); got != "[,g) a,16020,1 unknown OPEN cached" {
 		t.Error(got)
 	}
+	if got, want := text(l.Locate(t.Context(), t1, []byte("z"))), "[p,q,) a,16020,1 unknown OPEN"; got != want {
+		t.Errorf("Locate() of a new region = %s; want %s", got, want)
+	}
+	s.set(fakehbase.Region{Table: t1, ID: 7, Server: payload.ServerName{Host: "new", Port: 1, StartCode: 1}})
+	if got, want := text(l.Fresh(t.Context(), t1, nil)), "[,) new,1,1 unknown "; got != want {
+		t.Errorf("Fresh() of a region on a new server = %s; want %s", got, want)
+	}
+	if all, err := l.Regions(t.Context(), t1); len(all) != 1 || err != nil {
+		t.Errorf("Regions() = %v, %v; want one region", all, err)
+	}
+	if at, err := l.Locate(t.Context(), MetaTable, nil); err != nil || at.Server != s.Meta || !at.Stale {
+		t.Errorf("Locate(hbase:meta) = %+v, %v; want its last place, as stale", at, err)
+	}
+	if _, err := l.Fresh(t.Context(), MetaTable, nil); !errors.Is(err, ErrQuorum) {
+		t.Errorf("Fresh(hbase:meta) = %v; want ErrQuorum", err)
+	}
+	s.PlaceMeta(rs1)
 	if _, err := l.Locate(t.Context(), t1, []byte("z")); !errors.Is(err, ErrQuorum) || !errors.Is(err, errAway) {
 		t.Error(err)
 	}

@@ -1,7 +1,6 @@
 package locate
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/hquorum/hquorum/hbasemodel"
@@ -38,9 +37,10 @@ func (q *quorum) servers() map[payload.ServerName]struct{} {
 	return live
 }
 
-// meta gives where hbase:meta is. The error matches ErrQuorum or ErrMeta.
+// meta gives where hbase:meta is or, while the quorum is away, where it last was. The error matches ErrQuorum or
+// ErrMeta.
 func (q *quorum) meta() (*hbasemodel.MetaLocation, error) {
-	if err := cmp.Or(q.Err(), q.ErrIfNotLoaded()); err != nil {
+	if err := q.ErrIfNotLoaded(); err != nil {
 		return nil, err
 	}
 	v, err := q.MetaLocations(q.parent)

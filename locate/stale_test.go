@@ -56,7 +56,9 @@ func TestLastKnownPlace(t *testing.T) {
 		liveness Liveness
 		strict   error
 	}{
-		"the quorum is away": {func(_ *stage, a *aging) { a.away.Store(true) }, Unknown, ErrQuorum},
+		"the quorum is away, and meta has moved": {
+			func(s *stage, a *aging) { a.away.Store(true); s.PlaceMeta(rs1) }, Unknown, ErrQuorum,
+		},
 		"meta is gone":       {func(s *stage, _ *aging) { s.leave(s.Meta) }, Live, ErrMeta},
 		"meta is unassigned": {func(s *stage, _ *aging) { s.Delete("/hbase/meta-region-server") }, Live, ErrMeta},
 		"meta is opening":    {func(s *stage, _ *aging) { s.Before(opening) }, Live, ErrMeta},
@@ -140,8 +142,9 @@ func TestRefutedPlaceIsNotGivenAgain(t *testing.T) {
 				t.Errorf("Locate() = %+v; want an error, or a region that is not served", at)
 			}
 			a.away.Store(true)
+			s.PlaceMeta(rs1)
 			if at, err := a.Locate(t.Context(), t1, []byte("h")); !errors.Is(err, ErrQuorum) {
-				t.Errorf("Locate() without a quorum = %+v, %v; want ErrQuorum", at, err)
+				t.Errorf("Locate() without a quorum and meta = %+v, %v; want ErrQuorum", at, err)
 			}
 		})
 	}

@@ -274,3 +274,15 @@ func TestNoStalePlace(t *testing.T) {
 		t.Errorf("Locate() = %+v, %v; want ErrMeta", at, err)
 	}
 }
+
+func TestLookUpsFailWhileTheQuorumIsAway(t *testing.T) {
+	h, q := fakehbase.Start(t), newQuorum("/hbase")
+	h.Stock(live, dead)
+	q.up(h.Meta, h.Master)
+	a := open(t, Options{Model: q.model, Away: func() error { return errors.New("refused") }})
+	_, locateErr := a.Locate(t.Context(), "/hbase", fakehbase.Orders, nil, false)
+	_, _, regionsErr := a.Regions(t.Context(), "/hbase", fakehbase.Orders, nil, 2)
+	if !errors.Is(locateErr, locate.ErrQuorum) || !errors.Is(regionsErr, locate.ErrQuorum) {
+		t.Errorf("Locate() = %v, and Regions() = %v; want ErrQuorum from both", locateErr, regionsErr)
+	}
+}

@@ -193,13 +193,14 @@ func (a *Pool) evict() {
 	}
 }
 
-// query runs a look-up in a cluster. It returns ErrBusy if too many are running.
+// query runs a look-up in a cluster. It returns ErrBusy if too many are running. Unlike a Locator, it fails while the
+// quorum is away, because an operator asks in order to find the trouble.
 func query[A any](
 	ctx context.Context, a *Pool, parent string, question func(context.Context, *cluster) (A, error),
 ) (answer A, err error) {
 	c, err := a.cluster(parent)
 	if err == nil {
-		err = a.checkAccess(parent)
+		err = cmp.Or(a.checkAccess(parent), a.quorum.Err())
 	}
 	if err != nil {
 		return answer, err

@@ -52,17 +52,20 @@ func TestRouterKeepsReadingDuringFaults(t *testing.T) {
 	r.readDuring("a pause of meta's server", true, func() {
 		peer.Need(t, victim.Signal(syscall.SIGSTOP))
 		time.Sleep(faultDuration)
-		r.wantStale(locate.ErrMeta)
+		r.wantStale()
 		peer.Need(t, victim.Signal(syscall.SIGCONT))
 	})
 	r.readDuring("a lost quorum", true, func() {
 		peer.Need(t, errors.Join(c.members[0].Kill(), c.members[1].Kill()))
 		poll.Until(t, time.Minute, "the survivor to send its clients away", func() bool {
-			_, err := locator.Fresh(ctx, routed, []byte("a"))
-			return errors.Is(err, locate.ErrQuorum)
+			at, err := locator.Fresh(ctx, routed, []byte("a"))
+			peer.Need(t, err)
+			return at.Liveness == locate.Unknown
 		})
 		time.Sleep(faultDuration)
-		r.wantStale(locate.ErrQuorum)
+		if at, err := locator.Fresh(ctx, routed, []byte("p")); err != nil || at.Liveness != locate.Unknown {
+			t.Errorf("Fresh() without a quorum = %+v, %v; want a place on a server of unknown liveness", at, err)
+		}
 		peer.Need(t, errors.Join(c.members[0].Launch(), c.members[1].Launch()))
 	})
 	r.readDuring("a crash of meta's server", true, func() { peer.Need(t, victim.Kill()) })
@@ -171,13 +174,13 @@ func (r *router) readDuring(name string, regionStaysOpen bool, fault func()) {
 }
 
 // wantStale checks that the fault has taken effect: Locate returns a stale location with its age, and Fresh fails.
-func (r *router) wantStale(why error) {
+func (r *router) wantStale() {
 	r.t.Helper()
 	at, err := r.locator.Locate(r.t.Context(), routed, []byte("a"))
 	if age := time.Since(at.Read); err != nil || !at.Stale || age < faultDuration/2 {
 		r.t.Errorf("Locate() = %+v, %v; want a stale place from before the trouble", at, err)
 	}
-	if _, err := r.locator.Fresh(r.t.Context(), routed, []byte("a")); !errors.Is(err, why) {
-		r.t.Errorf("Fresh() = %v; want %v", err, why)
+	if _, err := r.locator.Fresh(r.t.Context(), routed, []byte("a")); !errors.Is(err, locate.ErrMeta) {
+		r.t.Errorf("Fresh() = %v; want ErrMeta", err)
 	}
 }

@@ -180,18 +180,21 @@ func (s *scene) serverDies(dead payload.ServerName) {
 	}
 }
 
-// quorumDies: what is not known fails at once, and what is known is told.
+// quorumDies: only the place of hbase:meta cannot be confirmed any more. Rows are still found.
 func (s *scene) quorumDies() {
 	s.flushHistory()
 	s.must(s.quorum.Kill())
 	poll.UntilNil(s.t, 30*time.Second, "a look-up to blame the quorum", func() error {
-		_, err := s.locator.Fresh(s.t.Context(), name, nil)
+		_, err := s.locator.Fresh(s.t.Context(), locate.MetaTable, nil)
 		unnamed := func(addr string) bool { return !strings.Contains(err.Error(), addr) }
 		if !errors.Is(err, locate.ErrQuorum) || slices.ContainsFunc(s.addrs, unnamed) {
 			return fmt.Errorf("got %w, want ErrQuorum with %q", err, s.addrs)
 		}
 		return nil
 	})
+	if at, err := s.locator.Fresh(s.t.Context(), name, nil); err != nil || at.Liveness != locate.Unknown {
+		s.t.Errorf("Fresh() without a quorum = %+v, %v; want a place on a server of unknown liveness", at, err)
+	}
 	s.must(s.quorum.Restart())
 	s.agree("the quorum's return", nil)
 }
