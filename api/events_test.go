@@ -343,3 +343,15 @@ func TestEventList(t *testing.T) {
 		t.Errorf("after the ring went round: %+v", e)
 	}
 }
+
+func TestStreamOfAClusterReportsOutages(t *testing.T) {
+	q := furnished()
+	base, l := serveEvents(t, q, Options{})
+	s := follow(t, base, "/v1/clusters/hbase/events", "")
+	q.Go(errors.New("zk1 refuses"))
+	ctx, stop := context.WithCancel(t.Context())
+	hbasemodel.Pursue(ctx, q, l.Model(), func(error) { stop() })
+	if kind, data := s.next(); kind != "view-lost" || !strings.Contains(data, "zk1 refuses") {
+		t.Errorf("got the event %s, %s; want view-lost with its reason", kind, data)
+	}
+}

@@ -51,6 +51,9 @@ type cluster struct {
 	// byKind are those that have a row for each znode of a kind.
 	byKind map[znodes.Kind]interface{ invalidate(rel string) }
 
+	// usedByHBase stays set while an HBase is being deleted, so that its last events are not taken for a job's.
+	usedByHBase bool
+
 	history *history
 	ending  ending // set by Model.clusterOrDeleted
 
@@ -140,6 +143,7 @@ func (c *cluster) set(rel string, n *node) (old *node) {
 		c.invalidate(n, old == nil)
 	}
 	c.found = c.isFound()
+	c.usedByHBase = c.usedByHBase || rel == "hbaseid" || rel == "running" || rel == "splitWAL"
 	return old
 }
 

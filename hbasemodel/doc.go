@@ -19,7 +19,10 @@
 //
 // Events:
 //   - Each comes once, in order, with an increasing ID. A view that is read afterwards shows the change.
-//   - The first snapshot causes none. Changes during an outage of the source come afterwards, marked as Late.
+//   - The first snapshot causes none.
+//   - ViewLost says that the quorum is away. The changes meanwhile come afterwards, marked as Late, and then
+//     ViewRestored.
+//   - Event.Job tells a job from an HBase, and Event.Failed a failure from a planned stop.
 //   - If the cause of a departure becomes known later, DepartureExplained follows.
 //
 // The JSON of each view and event can be read back into its type.

@@ -83,7 +83,12 @@ const (
 	AnomalyCleared  EventKind = "anomaly-cleared"
 	AnomalyDoubtful EventKind = "anomaly-doubtful"
 
-	// OutageSeen: from then on nothing is known for a while, as Note says.
+	// ViewLost: the quorum cannot be reached, as Note says, so the views show what was seen last. ViewRestored: they
+	// are current again; it follows the Late events of the outage. Both concern all clusters, and have no Cluster.
+	ViewLost     EventKind = "view-lost"
+	ViewRestored EventKind = "view-restored"
+
+	// OutageSeen occurs only in a view of the past: the history has a gap from then on, as Note says.
 	OutageSeen EventKind = "outage"
 
 	// QuorumTrouble and ZnodeChanged come from outside, too: what kept the quorum from serving, and a change
@@ -102,6 +107,9 @@ type Event struct {
 	Kind EventKind `json:"kind"`
 	// Cluster is its parent.
 	Cluster string `json:"cluster"`
+	// Job means that Cluster is not an HBase, but the parent of a job, whose copies appear as masters. That is any
+	// parent other than /hbase that no HBase has used.
+	Job bool `json:"job,omitempty" doc:"the cluster is a job's parent znode, and not an HBase"`
 	// Time is when the quorum made the change; where something is gone, which
 	// ZooKeeper does not date, when the model was told.
 	Time time.Time `json:"time"`
@@ -131,4 +139,11 @@ type Event struct {
 	Origin Origin `json:"origin,omitzero"`
 
 	protected bool // a visitor could not have seen it happen
+}
+
+// Failed reports whether the event is about a server that crashed, hung, aborted or otherwise lost its znode without
+// giving it up. An unknown cause counts as a failure. An abort may first look like a stop, until DepartureExplained.
+func (e Event) Failed() bool {
+	d := Departure{Cause: e.Cause, Exit: e.Exit}
+	return e.Cause != "" && d.Failed()
 }

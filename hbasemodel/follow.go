@@ -17,11 +17,15 @@ import (
 const followRetryDelay = 500 * time.Millisecond
 
 // Follow feeds sink from source until ctx ends, and retries after every failure. It calls away with the error that
-// ended each attempt. began is true for the first failure of an outage.
+// ended each attempt. began is true for the first failure of an outage. If sink is a Model, or embeds one, it also gets
+// the events ViewLost and ViewRestored.
 //
 // One lost connection (zksource.ErrLost) is no outage: Follow tries again at once, and calls away only if that fails.
 func Follow(ctx context.Context, source Source, sink Sink, away func(why error, began bool)) {
-	f := &follower{Sink: sink, ctx: ctx}
+	f := &follower{Sink: sink, ctx: ctx, setAway: func(error) {}}
+	if m, is := sink.(interface{ setAway(error) }); is {
+		f.setAway = m.setAway
+	}
 	for {
 		err := source.Follow(ctx, f)
 		if ctx.Err() != nil {
@@ -37,6 +41,7 @@ func Follow(ctx context.Context, source Source, sink Sink, away func(why error, 
 		began := !f.inOutage
 		f.inOutage = true
 		away(err, began)
+		f.setAway(err)
 		if timeouts.Sleep(ctx, followRetryDelay) != nil {
 			return
 		}
@@ -56,6 +61,7 @@ func Pursue(ctx context.Context, source Source, sink Sink, away func(why error))
 type follower struct {
 	Sink
 	ctx      context.Context
+	setAway  func(error)
 	inOutage bool
 	lost     bool // a connection was lost since the last Ready
 }
@@ -90,6 +96,27 @@ func (f *follower) Ready(zxid int64, at time.Time) {
 	defer supervisor.Step(f.ctx)()
 	f.Sink.Ready(zxid, at)
 	f.inOutage, f.lost = false, false
+	f.setAway(nil)
+}
+
+// setAway records why the source is unreachable, or nil if it is back. It logs the start and the end of an outage.
+func (m *Model) setAway(why error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case m.away == nil && why != nil:
+		m.log.append([]Event{{Kind: ViewLost, Time: m.now(), Note: why.Error()}})
+	case m.away != nil && why == nil:
+		m.log.append([]Event{{Kind: ViewRestored, Time: m.now()}})
+	}
+	m.away = why
+}
+
+// Away returns why the quorum cannot be reached, from ViewLost until ViewRestored. Otherwise it returns nil.
+func (m *Model) Away() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.away
 }
 
 // Phase says whether a lookout sees its quorum. Package lookout has its values.

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hquorum/hquorum/internal/zk/hosts"
 )
 
 // attempts is a source whose Follow returns at once, each time with the next of its errors. For a nil error it first
@@ -53,6 +55,36 @@ func TestFollowReportsEachFailureAndPursueEachOutage(t *testing.T) {
 			})
 			if took := time.Since(begun); !slices.Equal(reported, row.want) || took != 4*followRetryDelay {
 				t.Errorf("%s told %q in %v", name, reported, took)
+			}
+		})
+	}
+}
+
+func TestOutagesAreEvents(t *testing.T) {
+	refused, lost := errors.New("refused"), hosts.ErrLost
+	for _, c := range []struct {
+		name string
+		errs []error // nil sends the tree, and then fails
+		want string
+	}{
+		{"two outages", []error{refused, refused, nil, refused},
+			"view-lost: refused; view-restored: ; view-lost: the stream of changes ended; "},
+		{"one lost connection", []error{lost}, ""},
+		{"two lost connections", []error{lost, lost}, "view-lost: " + lost.Error() + "; "},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			m := New(Options{})
+			Pursue(ctx, &attempts{c.errs, cancel}, struct{ *Model }{m}, func(error) {})
+			nothingListed := Visitor{Listed: func(string) bool { return false }}
+			for _, reader := range []*Model{m, m.Public(nothingListed)} {
+				got := ""
+				for _, e := range reader.Events(0, 10).Events {
+					got += fmt.Sprint(e.Kind, ": ", e.Note, "; ")
+				}
+				if got != c.want || (reader.Away() == nil) != (c.want == "") {
+					t.Errorf("%s: got the events %q, and Away() = %v; want %q", c.name, got, reader.Away(), c.want)
+				}
 			}
 		})
 	}

@@ -27,5 +27,16 @@ func (c *Cluster) rank() int {
 	case c.Parent == znodepaths.Parent(""):
 		return 1
 	}
-	return 2
+	return jobRank
+}
+
+const jobRank = 2
+
+// markJob sets the field Job in events about c, and returns them.
+func (c *cluster) markJob(events []Event) []Event {
+	for i := range events {
+		marks := Cluster{Parent: c.parent, Java: c.usedByHBase, IDOrigin: originOf(c.nodes["hbaseid"]), Counts: c.kinds()}
+		events[i].Job = marks.rank() == jobRank
+	}
+	return events
 }

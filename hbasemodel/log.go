@@ -196,5 +196,11 @@ func (m *Model) Report(e Event) {
 	if e.Time.IsZero() {
 		e.Time = m.now()
 	}
-	m.log.append([]Event{e})
+	events := []Event{e}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c := m.clusters[e.Cluster]; c != nil {
+		c.markJob(events)
+	}
+	m.log.append(events)
 }

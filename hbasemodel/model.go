@@ -63,7 +63,8 @@ type knowledge struct {
 
 	mu       sync.Mutex
 	observed Observed
-	ready    bool // a whole tree was told
+	ready    bool  // a whole tree was told
+	away     error // why the source is unreachable, or nil
 	clusters map[string]*cluster
 	endings  map[string]ending   // by parent; nil without Options.Endings
 	secrets  map[string]*secrets // by parent
@@ -189,7 +190,7 @@ func (m *Model) Departed(d Departure) {
 		return
 	}
 	if c := m.clusters[parent]; c != nil {
-		m.log.append(c.explain(rel, d, m.now(), false))
+		m.log.append(c.markJob(c.explain(rel, d, m.now(), false)))
 	}
 }
 
@@ -247,7 +248,7 @@ func (m *Model) set(parent, rel string, n *node, zxid int64) {
 	case c.found:
 		b.events = found(c, b.at, zxid, false)
 	}
-	m.log.append(b.events)
+	m.log.append(c.markJob(b.events))
 	if n == nil {
 		delete(c.history.pending, rel)
 	}
@@ -267,7 +268,7 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 	all := maps.Clone(m.clusters)
 	for parent, now := range m.coming {
 		if before := m.clusters[parent]; before != nil {
-			now.history = before.history
+			now.history, now.usedByHBase = before.history, now.usedByHBase || before.usedByHBase
 			for rel, n := range now.nodes {
 				n.keepSince(before.nodes[rel])
 			}
@@ -276,7 +277,7 @@ func (m *Model) Ready(zxid int64, at time.Time) {
 	}
 	events := m.explain(at)
 	for _, parent := range slices.Sorted(maps.Keys(all)) {
-		events = append(events, compare(m.clusters[parent], m.coming[parent], at, m.states)...)
+		events = append(events, all[parent].markJob(compare(m.clusters[parent], m.coming[parent], at, m.states))...)
 		m.noteEnding(m.clusters[parent].stage(), m.coming[parent].stage(), Event{Cluster: parent, Time: at, Late: true})
 	}
 	if m.ready { // what was there when the model first looked is no news
@@ -301,7 +302,7 @@ func (m *Model) explain(at time.Time) (events []Event) {
 		if n, before := now.nodes[rel], m.clusters[parent]; before != nil && (n == nil || n.key() != d.key()) {
 			now = before
 		}
-		events = append(events, now.explain(rel, d, at, true)...)
+		events = append(events, now.markJob(now.explain(rel, d, at, true))...)
 	}
 	m.told = nil
 	return events

@@ -219,6 +219,10 @@ func (m *Model) publicEvents(events []Event) []Event {
 	}
 	listed, shown := map[string]bool{}, events[:0]
 	for _, e := range events {
+		if e.Kind == ViewLost || e.Kind == ViewRestored { // a visitor sees the same in State
+			shown = append(shown, e)
+			continue
+		}
 		if _, known := listed[e.Cluster]; !known {
 			listed[e.Cluster] = m.mayListCluster(e.Cluster)
 		}

@@ -34,7 +34,8 @@
 // that servers whose sessions expired are held back for a moment
 // (WatchOptions.Hold): three or more, and a fifth of all, that expired within one
 // session timeout are one BackendStall, since servers do not die together by
-// themselves. What follows a held event waits with it.
+// themselves. What follows a held event waits with it. ViewLost says that the
+// quorum is away, and ViewRestored that all changes since then have been reported.
 //
 // It asks that whoever registers closes the Registration, and acts as a region
 // server only while Left is not zero. Deadlines live on Go's monotonic clock, which

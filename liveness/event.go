@@ -11,7 +11,7 @@ import (
 )
 
 // Event is what happened to region servers: Online, Restarted, Offline, Explained,
-// DrainStarted, DrainStopped or BackendStall.
+// DrainStarted, DrainStopped or BackendStall. ViewLost and ViewRestored say when that cannot be known.
 type Event interface {
 	// When is the time of the event; of a BackendStall, of the first departure.
 	When() time.Time
@@ -118,6 +118,22 @@ type BackendStall struct {
 
 func (e BackendStall) String() string { return e.Explanation }
 
+// ViewLost means that the quorum cannot be reached. Servers may come and go unnoticed until ViewRestored.
+type ViewLost struct {
+	Occurrence
+	// Explanation says what keeps the quorum away.
+	Explanation string
+}
+
+func (e ViewLost) String() string { return "cannot see the region servers: " + e.Explanation }
+
+// ViewRestored ends an outage. It follows the Late events that say what has changed meanwhile.
+type ViewRestored struct{ Occurrence }
+
+func (e ViewRestored) String() string { return "can see the region servers again" }
+
+func (e ViewLost) about() payload.ServerName     { return payload.ServerName{} }
+func (e ViewRestored) about() payload.ServerName { return payload.ServerName{} }
 func (e Online) about() payload.ServerName       { return e.Server }
 func (e Restarted) about() payload.ServerName    { return e.New }
 func (e Offline) about() payload.ServerName      { return e.Server }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
@@ -44,6 +45,16 @@ func (w *Watcher) survey(first bool) {
 		}
 	}
 	w.surveyDraining(at)
+}
+
+// surveyView queues whether the model sees the quorum now, in case the Watcher has missed that event.
+func (w *Watcher) surveyView(at Occurrence) {
+	at.Time = time.Now()
+	if why := w.model.Away(); why != nil {
+		w.setView(true, ViewLost{at, why.Error()})
+	} else {
+		w.setView(false, ViewRestored{at})
+	}
 }
 
 func (w *Watcher) surveyDraining(at Occurrence) {

@@ -26,11 +26,17 @@ func (all servers) remove(s payload.ServerName) bool {
 func (w *Watcher) read(b hbasemodel.Batch) {
 	if b.Missed {
 		w.survey(false)
+		w.surveyView(Occurrence{Late: true})
 	}
 	var rows []*hbasemodel.Leaver // read when they are needed
 	for i := range b.Events {
 		e := &b.Events[i]
 		switch {
+		case e.Kind == hbasemodel.ViewLost:
+			w.setView(true, ViewLost{Occurrence{Time: e.Time}, e.Note})
+		case e.Kind == hbasemodel.ViewRestored:
+			w.begin()
+			w.setView(false, ViewRestored{Occurrence{Time: e.Time}})
 		case e.Cluster != w.o.Parent:
 		case e.Kind == hbasemodel.ClusterLost: // nothing tells what it held
 			w.survey(false)
@@ -40,6 +46,14 @@ func (w *Watcher) read(b hbasemodel.Batch) {
 			}
 			w.translate(e, rows)
 		}
+	}
+}
+
+// setView queues e if the view has been lost or restored since the last such event.
+func (w *Watcher) setView(lost bool, e Event) {
+	if w.viewLost != lost {
+		w.viewLost = lost
+		w.queue.add(e)
 	}
 }
 

@@ -39,6 +39,7 @@ type Watcher struct {
 	sub   *hbasemodel.Subscription
 
 	begun    bool // what is there was told
+	viewLost bool // ViewLost was queued, and no ViewRestored since
 	up       servers
 	draining servers
 	queue    queue
@@ -49,15 +50,17 @@ type Watcher struct {
 
 // Watch watches the servers that a model shows, which somebody else keeps up to
 // date. It begins with an Online for each server that is there. Names below rs that
-// are no server's are left out.
+// are no server's are left out. During an outage it begins with ViewLost.
 func Watch(m *hbasemodel.Model, o WatchOptions) *Watcher {
 	o.Parent = znodepaths.Parent(o.Parent)
 	o.Hold = max(cmp.Or(o.Hold, defaultHold), 0)
-	return &Watcher{
+	w := &Watcher{
 		o: o, model: m, sub: m.Subscribe(m.LastEvent()),
 		up: servers{}, draining: servers{},
 		queue: queue{hold: o.Hold}, stop: func() {},
 	}
+	w.surveyView(Occurrence{Before: true})
+	return w
 }
 
 // WatchSource is Watch for a model that follows a source, again and again, until
@@ -117,12 +120,17 @@ func (w *Watcher) due() (time.Time, bool) {
 	return due, ok
 }
 
-// drain takes in what is there already, so that what belongs together is.
-func (w *Watcher) drain() {
+// begin queues the servers that are there, once the model has been loaded.
+func (w *Watcher) begin() {
 	if _, ready := w.model.Observed(); ready && !w.begun {
 		w.begun = true
 		w.survey(true)
 	}
+}
+
+// drain takes in what is there already, so that what belongs together is.
+func (w *Watcher) drain() {
+	w.begin()
 	over, cancel := context.WithCancel(context.Background())
 	cancel()
 	for w.queue.room() {

@@ -229,8 +229,9 @@ func TestBackendStalls(t *testing.T) {
 		for _, l := range lines {
 			l.cut()
 		}
-		expect(t, told(t, w, 5*timeout), "BackendStall 5 of 6 region servers lost their sessions within 0s of each other: "+
-			"s000,16020,100; s001,16020,100; s002,16020,100 and 2 more. Suspect a stall of the quorum's backend or of the network")
+		expect(t, told(t, w, 5*timeout), "ViewLost", "ViewRestored",
+			"BackendStall 5 of 6 region servers lost their sessions within 0s of each other: s000,16020,100; "+
+				"s001,16020,100; s002,16020,100 and 2 more. Suspect a stall of the quorum's backend or of the network")
 		closing(t, r)
 		expect(t, told(t, w, 5*timeout), "Offline z,16020,100")
 		closeAll(sessions)

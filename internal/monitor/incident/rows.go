@@ -187,6 +187,8 @@ var labels = map[hbasemodel.EventKind]label{
 	hbasemodel.AnomalyDoubtful: {apitypes.TopicAnomaly, apitypes.Plain, "Can no longer check"},
 	hbasemodel.ZnodeBroken:     {apitypes.TopicAnomaly, apitypes.Bad, "Unreadable znode"},
 
+	hbasemodel.ViewLost:      {apitypes.TopicQuorum, apitypes.Bad, "Lost sight of the quorum"},
+	hbasemodel.ViewRestored:  {apitypes.TopicQuorum, apitypes.Good, "The quorum is in sight again"},
 	hbasemodel.OutageSeen:    {apitypes.TopicQuorum, apitypes.Bad, "Gap in the history"},
 	hbasemodel.QuorumTrouble: {apitypes.TopicQuorum, apitypes.Bad, "The quorum had trouble"},
 	hbasemodel.ZnodeChanged:  {apitypes.TopicCluster, apitypes.Bad, "Znode"},

@@ -66,8 +66,8 @@ type EventsInput struct {
 	Parent string
 }
 
-// Wants reports whether an event matches the parameters.
+// Wants reports whether an event matches the parameters. An event without a cluster concerns all of them.
 func (in *EventsInput) Wants(e *hbasemodel.Event) bool {
-	return (in.Parent == "" || e.Cluster == in.Parent) && !e.Time.Before(in.Since) &&
+	return (in.Parent == "" || e.Cluster == "" || e.Cluster == in.Parent) && !e.Time.Before(in.Since) &&
 		(len(in.Kind) == 0 || slices.Contains(in.Kind, string(e.Kind)))
 }
