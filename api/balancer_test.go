@@ -37,7 +37,7 @@ func threeProcesses(members int) (handlers []http.Handler, happen func(name stri
 	}
 	return handlers, func(name string) {
 		for _, l := range all {
-			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase", Name: name})
+			l.Model().Writer().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase", Name: name})
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestMembersThatStartTogetherKnowTheirOwnIDs(t *testing.T) {
 		now := func() time.Time { return at }
 		l := monitor.New(monitor.Options{Quorum: furnished(), PeerStatus: sized{members: 3}, Instance: name, Now: now})
 		for range 100 {
-			l.Model().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase"})
+			l.Model().Writer().Report(hbasemodel.Event{Kind: hbasemodel.TableState, Cluster: "/hbase"})
 		}
 		return l
 	}

@@ -121,7 +121,7 @@ func TestUnspeakable(t *testing.T) {
 	l := told(q, "/hbase")
 	h := Handler((*front.Lookout)(l), Options{})
 	far := time.UnixMilli(math.MaxInt64)
-	l.Model().Report(hbasemodel.Event{Kind: hbasemodel.AnomalyRaised, Cluster: "/hbase", Time: far})
+	l.Model().Writer().Report(hbasemodel.Event{Kind: hbasemodel.AnomalyRaised, Cluster: "/hbase", Time: far})
 	if w := ask(h, "/v1/clusters/hbase/tables"); w.Code != http.StatusOK {
 		t.Errorf("the tables: %d %s", w.Code, w.Body)
 	}

@@ -76,7 +76,7 @@ const (
 	DepartureExplained EventKind = "departure-explained"
 
 	// AnomalyRaised, AnomalyCleared and AnomalyDoubtful come from outside, by
-	// Model.Report. Name: the rule, New: its severity, Note: what was found. Doubtful:
+	// Writer.Report. Name: the rule, New: its severity, Note: what was found. Doubtful:
 	// the quorum does not tell any more whether it lasts; when it does, it is raised
 	// again, or cleared.
 	AnomalyRaised   EventKind = "anomaly-raised"

@@ -160,8 +160,6 @@ type OutageSink interface {
 	Outage(o Outage)
 }
 
-var _ OutageSink = (*Model)(nil)
-
 // Note describes the outage in a sentence.
 func (o Outage) Note() string {
 	if o.Until.IsZero() {
@@ -175,11 +173,4 @@ func (o Outage) Note() string {
 		return "for " + lasted + " the history could not be written: what was changed meanwhile is not known"
 	}
 	return "hquorum was down for " + lasted
-}
-
-// Outage implements OutageSink. It logs an event for each cluster.
-func (m *Model) Outage(o Outage) {
-	for _, c := range m.Clusters() {
-		m.Report(Event{Kind: OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()})
-	}
 }

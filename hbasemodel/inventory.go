@@ -19,7 +19,8 @@ type Inventory struct {
 
 // SetInventory replaces the inventory of a cluster, and logs the differences as events. It does nothing for an unknown
 // cluster. The caller must not change the inventory afterwards.
-func (m *Model) SetInventory(parent string, now Inventory) {
+func (w Writer) SetInventory(parent string, now Inventory) {
+	m := w.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.clusters[parent]

@@ -64,7 +64,7 @@ func TestEventsTellJobsFromHBase(t *testing.T) {
 				q.snapshot(q.m)
 				q.m.Departed(crash)
 			}
-			q.m.Report(Event{Kind: AnomalyRaised, Cluster: c.parent})
+			q.m.Writer().Report(Event{Kind: AnomalyRaised, Cluster: c.parent})
 			q.away = false
 			if consumer := c.job && c.znodes != nil; !consumer { // that is known only by its id
 				q.deleteAll(c.parent)

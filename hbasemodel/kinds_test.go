@@ -178,8 +178,8 @@ func serverField(s payload.ServerName) []byte {
 
 func TestReport(t *testing.T) {
 	q, s := small(t, "/hbase", Options{})
-	q.m.Report(Event{Kind: AnomalyRaised, Cluster: "/hbase", Name: "M2", New: "critical", Note: "no master"})
-	q.m.Report(Event{Kind: AnomalyCleared, Cluster: "/hbase", Name: "M2", Time: start.Add(time.Hour)})
+	q.m.Writer().Report(Event{Kind: AnomalyRaised, Cluster: "/hbase", Name: "M2", New: "critical", Note: "no master"})
+	q.m.Writer().Report(Event{Kind: AnomalyCleared, Cluster: "/hbase", Name: "M2", Time: start.Add(time.Hour)})
 	batch, _ := s.take()
 	if len(batch.Events) != 2 || batch.Events[0].ID == 0 || batch.Events[1].ID != batch.Events[0].ID+1 ||
 		!batch.Events[0].Time.Equal(q.now) || !batch.Events[1].Time.Equal(start.Add(time.Hour)) || batch.Events[0].Note != "no master" {

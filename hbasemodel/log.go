@@ -192,7 +192,8 @@ func (s *Subscription) take() (Batch, <-chan struct{}) {
 
 // Report adds an event from outside, such as AnomalyRaised. The model gives it an
 // ID and, where it has no Time, one.
-func (m *Model) Report(e Event) {
+func (w Writer) Report(e Event) {
+	m := w.model
 	if e.Time.IsZero() {
 		e.Time = m.now()
 	}

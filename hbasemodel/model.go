@@ -98,6 +98,13 @@ func New(o Options) *Model {
 	return m
 }
 
+// Writer adds to a Model what no znode shows, such as the answers of HBase's servers. Only hquorum's own doctor and
+// history need it.
+type Writer struct{ model *Model }
+
+// Writer returns the Writer of m.
+func (m *Model) Writer() Writer { return Writer{m} }
+
 // Observed gives the state of the quorum that the views show. It is false while no
 // whole tree was told: until then there is no cluster.
 func (m *Model) Observed() (Observed, bool) {

@@ -114,7 +114,8 @@ type MasterProbe struct {
 
 // SetProbes replaces the probes of a cluster. It does nothing for an unknown cluster. The caller must not change the
 // probes afterwards.
-func (m *Model) SetProbes(parent string, p *Probes) {
+func (w Writer) SetProbes(parent string, p *Probes) {
+	m := w.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.clusters[parent]

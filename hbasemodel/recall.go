@@ -28,7 +28,8 @@ func (n *node) keepSince(before *node) {
 
 // Recall imports what a model of the same quorum knew at an earlier time: its events, and how long tables and
 // hbase:meta have been in their states. Subscribers do not receive those events.
-func (m *Model) Recall(earlier *Model) {
+func (w Writer) Recall(earlier *Model) {
+	m := w.model
 	events := earlier.Events(0, len(m.log.ring)).Events
 	known := earlier.nodesWithStateAge()
 	m.recallEnds(earlier)

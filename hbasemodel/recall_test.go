@@ -39,7 +39,7 @@ func TestRewritingAValueKeepsItsAge(t *testing.T) {
 	if _, got := since(t, later); !got.After(meta) {
 		t.Fatalf("a model that saw nothing of it knows %v", got)
 	}
-	later.Recall(q.m)
+	later.Writer().Recall(q.m)
 	if gotTable, gotMeta := since(t, later); !gotTable.Equal(table) || !gotMeta.Equal(meta) {
 		t.Errorf("recalled: since %v and %v, want %v and %v", gotTable, gotMeta, table, meta)
 	}
@@ -63,7 +63,7 @@ func TestRecallPutsEarlierEventsFirst(t *testing.T) {
 	q.m = later
 	q.write("/hbase/table/d", payload.Table{State: payload.TableEnabled}, 0)
 	q.write("/hbase/table/e", payload.Table{State: payload.TableEnabled}, 0)
-	later.Recall(before)
+	later.Writer().Recall(before)
 	names := func(after uint64) (all []string, missed bool) {
 		b := later.Events(after, 100)
 		for i, e := range b.Events {

@@ -60,7 +60,8 @@ func (m *Model) secretsOf(parent string) *secrets {
 
 // NoteLogin records that the servers of the cluster under parent, or of all clusters if that is empty, are called with
 // credentials. Their answers are protected from then on.
-func (m *Model) NoteLogin(parent string) {
+func (w Writer) NoteLogin(parent string) {
+	m := w.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s := m.secretsOf(parent); !s.login {

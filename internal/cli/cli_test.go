@@ -168,7 +168,7 @@ func TestProceduresComeFromTheMaster(t *testing.T) {
 	for want, rows := range map[string][]hbasemodel.MasterProcedure{
 		"0 unfinished procedures": nil, "CreateTableProcedure 12 for table t": {create},
 	} {
-		l.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
+		l.Model().Writer().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
 			Epoch: masters.Active.Epoch, At: noon,
 			Procedures: &hbasemodel.MasterProcedures{Count: len(rows), Rows: rows},
 		}})

@@ -111,7 +111,7 @@ func withReports(l *monitor.Monitor) {
 	}
 	moved := &hbasemodel.RegionLoad{Table: "orders", Encoded: "0a1b2c3d4e5f60718293a4b5c6d7e8f9", Server: rs1}
 	load := hbasemodel.Load{Regions: 2, Bytes: 3 << 30, Requests: new(1250.6)}
-	l.Model().SetProbes("/hbase", &hbasemodel.Probes{Reports: &hbasemodel.Reports{
+	l.Model().Writer().SetProbes("/hbase", &hbasemodel.Probes{Reports: &hbasemodel.Reports{
 		At: noon, Expires: noon.Add(time.Minute), Busiest: hot,
 		Servers: map[string]hbasemodel.Load{rs1: load}, Tables: map[string]hbasemodel.Load{"orders": load},
 		Regions: map[string][]*hbasemodel.RegionLoad{rs1: {hot, moved}},

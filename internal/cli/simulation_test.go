@@ -206,7 +206,7 @@ func (s *simulation) updateProbes() {
 			p.Hung[i].Seen = s.now()
 		}
 	}
-	s.l.Model().SetProbes("/hbase", p)
+	s.l.Model().Writer().SetProbes("/hbase", p)
 }
 
 // fill sets the fields of v that a line of YAML names, by their JSON names.
@@ -348,7 +348,8 @@ func (s *simulation) changeZnodes(verb string, args []string) bool {
 		s.must(err)
 		s.Put("/hbase/rsgroup/"+args[0], append([]byte("PBUF"), body...), 0)
 	case "balancer":
-		s.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: map[string]bool{verb: args[0] == "on"}})
+		switches := map[string]bool{verb: args[0] == "on"}
+		s.l.Model().Writer().SetInventory("/hbase", hbasemodel.Inventory{Switches: switches})
 	default:
 		return false
 	}

@@ -88,10 +88,10 @@ func HasCredentials(o hbaserpc.Options) bool {
 		o.TLS != nil && (len(o.TLS.Certificates) > 0 || o.TLS.GetClientCertificate != nil)
 }
 
-// NoteLogins returns a copy of o that calls m.NoteLogin whenever credentials are sent to the cluster under parent.
+// NoteLogins returns a copy of o that notes a login in m whenever credentials are sent to the cluster under parent.
 func NoteLogins(o hbaserpc.Options, m *hbasemodel.Model, parent string) hbaserpc.Options {
 	if HasCredentials(o) {
-		m.NoteLogin(parent)
+		m.Writer().NoteLogin(parent)
 	}
 	mayLogIn := o.MayLogIn
 	o.MayLogIn = func(protected bool) error {
@@ -100,7 +100,7 @@ func NoteLogins(o hbaserpc.Options, m *hbasemodel.Model, parent string) hbaserpc
 				return err
 			}
 		}
-		m.NoteLogin(parent)
+		m.Writer().NoteLogin(parent)
 		return nil
 	}
 	return o

@@ -105,7 +105,7 @@ func (a *assessment) looksSame(b *assessment) bool {
 func (l *Monitor) addEvents(kind hbasemodel.EventKind, anomalies []doctor.Anomaly, at time.Time) {
 	for _, a := range anomalies {
 		l.quoted.add(a)
-		l.model.Report(hbasemodel.Event{
+		l.model.Writer().Report(hbasemodel.Event{
 			Kind: kind, Cluster: a.Cluster, Time: at, Name: a.Rule, New: string(a.Severity), Note: a.Message,
 		})
 	}
@@ -215,7 +215,7 @@ func sameFinding(a, b doctor.Anomaly) bool { return a.Rule == b.Rule && a.Subjec
 // Recall imports the events and findings of a Monitor that followed the same quorum at an earlier time.
 func (l *Monitor) Recall(earlier *Monitor) {
 	l.quoted.recall(&earlier.quoted)
-	l.model.Recall(earlier.model)
+	l.model.Writer().Recall(earlier.model)
 	c := l.evaluations
 	c.addQuorumEnded(earlier.quorumEnded()...)
 	c.running.Lock()

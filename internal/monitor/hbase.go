@@ -41,7 +41,7 @@ type ProbingMember struct {
 // closes the pool.
 func (o HBaseOptions) AttachLocators(l *Monitor) *regions.Pool {
 	if hbaseclient.HasCredentials(o.RPC) { // before the first call, because the history has earlier answers
-		l.Model().NoteLogin("")
+		l.Model().Writer().NoteLogin("")
 	}
 	o.RPC.Log = o.Log.With().Str("part", "atlas").Logger()
 	a := regions.New(regions.Options{

@@ -281,7 +281,7 @@ func TestIncidentSaysWhenANewMasterWasReady(t *testing.T) {
 			q.Tell(present.model)
 			if masters, _ := present.model.Masters("/hbase"); c.known != nil {
 				probe := &hbasemodel.MasterProbe{Epoch: masters.Active.Epoch, Readiness: *c.known}
-				present.model.SetProbes("/hbase", &hbasemodel.Probes{Master: probe})
+				present.model.Writer().SetProbes("/hbase", &hbasemodel.Probes{Master: probe})
 			}
 			history := new(*l)
 			history.o.Present = present

@@ -55,7 +55,9 @@ func (p *replaySink) Reset() {
 // Outage implements hbasemodel.OutageSink.
 func (p *replaySink) Outage(o hbasemodel.Outage) {
 	p.outage = o
-	p.Model.Outage(o)
+	for _, c := range p.Clusters() {
+		p.Writer().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()})
+	}
 }
 
 // Ready implements hbasemodel.Sink.

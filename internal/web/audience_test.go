@@ -33,7 +33,7 @@ func TestPublicityHidesWhatVisitorsMayNotSee(t *testing.T) {
 		}
 		l := monitor.New(monitor.Options{Quorum: q})
 		if q.Tell(l.Model()); c.login {
-			l.Model().NoteLogin("/hbase")
+			l.Model().Writer().NoteLogin("/hbase")
 		}
 		servers, reasons := publicity{l.Public().Model()}.Shows(c.cluster)
 		if servers != c.servers || reasons != c.reasons {

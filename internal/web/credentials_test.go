@@ -32,11 +32,11 @@ func answered(t *testing.T, rpc hbaserpc.Options) (*monitor.Monitor, *Site) {
 		t.Fatal(err)
 	}
 	long := time.Now().Add(-time.Hour)
-	l.Model().SetInventory("/hbase", hbasemodel.Inventory{Tables: []*hbasemodel.Table{}})
-	l.Model().SetInventory("/hbase", hbasemodel.Inventory{
+	l.Model().Writer().SetInventory("/hbase", hbasemodel.Inventory{Tables: []*hbasemodel.Table{}})
+	l.Model().Writer().SetInventory("/hbase", hbasemodel.Inventory{
 		Tables: []*hbasemodel.Table{{Name: "zz_table"}}, Namespaces: []*hbasemodel.Namespace{{Name: "zz_namespace"}},
 	})
-	l.Model().SetProbes("/hbase", &hbasemodel.Probes{
+	l.Model().Writer().SetProbes("/hbase", &hbasemodel.Probes{
 		Master: &hbasemodel.MasterProbe{
 			Server: apitest.Active, Epoch: masters.Active.Epoch, At: time.Now(),
 			Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady},

@@ -102,7 +102,7 @@ func (w *watcher) answer(t *testing.T, lasts time.Duration, unavailable string) 
 	for end := time.Now().Add(lasts); time.Now().Before(end); time.Sleep(5 * time.Second) {
 		census := &hbasemodel.Census{At: time.Now(), Expires: time.Now().Add(time.Hour)}
 		noError(t, json.Unmarshal([]byte(unavailable), &census.Unavailable))
-		w.seen.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: master, Census: census})
+		w.seen.Model().Writer().SetProbes("/hbase", &hbasemodel.Probes{Master: master, Census: census})
 		w.seen.Reevaluate()
 	}
 }

@@ -51,6 +51,6 @@ func TestOrphansNeedTheListOfPeers(t *testing.T) {
 		if got := of(p.examine().Anomalies, "P2"); len(got) != want {
 			t.Errorf("got %q after %d answers of the master, want as many findings", texts(got), want)
 		}
-		p.m.SetInventory("/hbase", hbasemodel.Inventory{Peers: []*hbasemodel.Peer{}})
+		p.m.Writer().SetInventory("/hbase", hbasemodel.Inventory{Peers: []*hbasemodel.Peer{}})
 	}
 }

@@ -291,7 +291,7 @@ func (p *cluster) answer(change func(*hbasemodel.Probes)) {
 		Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady},
 	}}
 	change(probes)
-	p.m.SetProbes("/hbase", probes)
+	p.m.Writer().SetProbes("/hbase", probes)
 }
 
 func answers(change func(*hbasemodel.Probes)) func(*cluster) {

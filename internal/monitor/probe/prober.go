@@ -394,9 +394,9 @@ func (p *Prober) publish() {
 			continue
 		}
 		changed = true
-		p.o.Model.SetProbes(parent, c.probes)
+		p.o.Model.Writer().SetProbes(parent, c.probes)
 		if c.inventory != nil && (shown == nil || c.inventory != c.publishedInventory) {
-			p.o.Model.SetInventory(parent, *c.inventory)
+			p.o.Model.Writer().SetInventory(parent, *c.inventory)
 		}
 		c.publishedInventory = c.inventory
 	}

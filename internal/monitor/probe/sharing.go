@@ -102,7 +102,7 @@ func (s *coordinator) follow(p *Prober, now time.Time) bool {
 	if seen := s.notes[leader]; s.leading || seen.since.Equal(now) || s.leaderResults.Probes == nil {
 		s.leaderResults = decode[resultsNote](seen.note)
 		for _, parent := range s.leaderResults.Logins {
-			p.o.Model.NoteLogin(parent)
+			p.o.Model.Writer().NoteLogin(parent)
 		}
 	}
 	if note := s.board.Peers(inventoryTopic)[leader]; !bytes.Equal(note, s.inventory.note) {

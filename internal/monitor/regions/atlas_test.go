@@ -117,7 +117,7 @@ func TestRoutineWorkIsATransition(t *testing.T) {
 		h.Set([]fakehbase.Region{{Table: fakehbase.Orders, Encoded: a1, Server: c.server, State: c.state}}, nil)
 		q.up(h.Meta, h.Master)
 		q.Write("/hbase/table/orders", payload.Table{State: c.table}, 0)
-		q.model.SetProbes("/hbase", &hbasemodel.Probes{Census: c.census})
+		q.model.Writer().SetProbes("/hbase", &hbasemodel.Probes{Census: c.census})
 		got, _, err := open(t, Options{Model: q.model}).Regions(t.Context(), "/hbase", fakehbase.Orders, nil, 9)
 		if err != nil || len(got) != 1 || got[0].Problem == "" || got[0].Transition != c.want {
 			t.Errorf("%s: got %+v, %v; want a problem with the transition %q", name, got, err, c.want)
@@ -237,7 +237,7 @@ func TestUnanswered(t *testing.T) {
 	} {
 		a := open(t, Options{Model: q.model, Call: func(_ context.Context, servers []payload.ServerName) {
 			failure := hbasemodel.ProbeFailure{Server: servers[0], Kind: kind, Detail: "is slow"}
-			q.model.SetProbes("/hbase", &hbasemodel.Probes{Failures: []hbasemodel.ProbeFailure{failure}})
+			q.model.Writer().SetProbes("/hbase", &hbasemodel.Probes{Failures: []hbasemodel.ProbeFailure{failure}})
 		}})
 		at, err := a.Locate(t.Context(), "/hbase", fakehbase.Orders, []byte("a"), false)
 		if err != nil || at.Unanswered != want || (at.Problem == "") != (want == "") {

@@ -86,7 +86,7 @@ func TestListsSayThatTheyAreCut(t *testing.T) {
 	for n := range 120 {
 		at := time.Unix(int64(n), 0)
 		l.Model().Departed(hbasemodel.Departure{Path: "/hbase/master", Since: at, Left: at})
-		l.Model().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: "/hbase", Time: at})
+		l.Model().Writer().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: "/hbase", Time: at})
 	}
 	for want, path := range map[string]string{
 		"and 2 earlier events":                   "/quorum",

@@ -97,7 +97,7 @@ func (r *rig) probe(change func(*hbasemodel.Probes)) {
 		},
 	}
 	change(p)
-	r.l.Model().SetProbes("/hbase", p)
+	r.l.Model().Writer().SetProbes("/hbase", p)
 	r.pass(2 * time.Second)
 }
 
@@ -176,7 +176,7 @@ func TestTablesShowTheirRegionsAndTilesTheirLoad(t *testing.T) {
 		r.shows(page, "6 closed")
 		r.hides(page, green)
 		on := map[string]bool{"split": false, "merge": true}
-		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{Switches: on})
+		r.l.Model().Writer().SetInventory("/hbase", hbasemodel.Inventory{Switches: on})
 		r.shows("/", "<dt>split</dt>")
 		r.hides("/", "<dt>merge</dt>")
 	})
@@ -243,11 +243,11 @@ func TestHBase3TablesAndQueuesComeFromTheMaster(t *testing.T) {
 	}, func(r *rig) {
 		r.hides("/", "<b>0</b> tables")
 		masters, _ := r.l.Model().Masters("/hbase")
-		r.l.Model().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
+		r.l.Model().Writer().SetProbes("/hbase", &hbasemodel.Probes{Master: &hbasemodel.MasterProbe{
 			Epoch:     masters.Active.Epoch,
 			Readiness: hbasemodel.Readiness{State: hbasemodel.MasterReady, AfterMs: 24_000},
 		}, Failures: []hbasemodel.ProbeFailure{{Server: sourcetest.Server(0), Kind: hbasemodel.FailureSilent}}})
-		r.l.Model().SetInventory("/hbase", hbasemodel.Inventory{
+		r.l.Model().Writer().SetInventory("/hbase", hbasemodel.Inventory{
 			Tables:     []*hbasemodel.Table{{Name: "orders"}, {Name: "users", State: payload.TableDisabled}},
 			Namespaces: []*hbasemodel.Namespace{{Name: "default"}},
 			Switches:   map[string]bool{"balancer": false, "normalizer": true},

@@ -48,7 +48,7 @@ func (s *Stage) probe(outage bool) {
 		if outage {
 			addOutage(p, now.Add(-6*time.Minute))
 		}
-		model.SetProbes(c.Parent, p)
+		model.Writer().SetProbes(c.Parent, p)
 	}
 	s.l.Reevaluate()
 }
