@@ -24,7 +24,8 @@ import (
 // Quorum is a server of the quorum in this process, and what a cluster needs of it.
 type Quorum struct {
 	o       Options
-	parent  string // Options.Parent as it was given
+	parent  string        // Options.Parent as it was given
+	timeout time.Duration // Options.SessionTimeout as it was given
 	server  *instance.Instance
 	address net.Addr // nil without Listen
 	model   *hbasemodel.Model
@@ -34,14 +35,15 @@ type Quorum struct {
 	ctx     context.Context // until Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	failed  chan struct{} // closed when the server cannot go on, or was closed
+
+	serving     context.Context // ends when the server cannot go on, or was closed
+	stopServing context.CancelCauseFunc
 
 	mu       sync.Mutex
-	why      error // why failed is closed
 	closed   bool
 	models   map[string]*hbasemodel.Model // by parent
 	sessions map[*quorum.Session]closers  // of this process, with what is to be called before they are closed
-	ending   sync.WaitGroup               // of closeSession
+	ending   sync.WaitGroup               // of closeSession and Run
 }
 
 // drainTimeout bounds how long Close waits for requests under way.
@@ -51,15 +53,16 @@ const drainTimeout = 5 * time.Second
 // start only. The error matches ErrOptions, or is backend's (ErrInUse, ErrUnreachable
 // and so on), shim's, or net's for a Listen that cannot be had.
 func Open(ctx context.Context, o Options) (_ *Quorum, err error) {
-	parent := o.Parent
+	parent, timeout := o.Parent, o.SessionTimeout
 	if o, err = o.withDefaults(); err != nil {
 		return nil, err
 	}
 	q := &Quorum{
-		o: o, parent: parent, failed: make(chan struct{}),
+		o: o, parent: parent, timeout: timeout,
 		models: map[string]*hbasemodel.Model{}, sessions: map[*quorum.Session]closers{},
 	}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
+	q.serving, q.stopServing = context.WithCancelCause(context.Background())
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("hquorum: %w", textfmt.FlagsAsFields(err)), q.Close())
@@ -122,11 +125,8 @@ func (q *Quorum) start(ctx context.Context) (err error) {
 }
 
 func (q *Quorum) fail(err error) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.why == nil && err != nil {
-		q.why = err
-		close(q.failed)
+	if err != nil {
+		q.stopServing(err)
 	}
 }
 
@@ -136,7 +136,8 @@ func (q *Quorum) fail(err error) {
 // resumed at another one or after a restart; and the etcd, if it is in this process. It
 // waits for all of them: for each office and place 5 s at most where the etcd does not
 // answer, and a second and a half where it has been away for some seconds; the end of the
-// session takes what is left then. A second call does nothing.
+// session takes what is left then. It also stops each Run, and waits for its work. A second
+// call does nothing.
 func (q *Quorum) Close() error {
 	q.mu.Lock()
 	again := q.closed
@@ -165,14 +166,10 @@ func (q *Quorum) Close() error {
 // Done is closed when this Quorum cannot serve again: the etcd in this process has stopped, an external one was
 // restored, emptied or replaced, the port was lost, or Close was called. Err says why. Close the Quorum then, and
 // open a new one. A passing outage does not close Done, however long it lasts.
-func (q *Quorum) Done() <-chan struct{} { return q.failed }
+func (q *Quorum) Done() <-chan struct{} { return q.serving.Done() }
 
 // Err is nil until Done is closed; ErrClosed after Close.
-func (q *Quorum) Err() error {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return textfmt.FlagsAsFields(q.why)
-}
+func (q *Quorum) Err() error { return textfmt.FlagsAsFields(context.Cause(q.serving)) }
 
 // Health is nil while requests are answered, and otherwise says why they are not. That can pass by itself, unless Done
 // is closed.

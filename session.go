@@ -73,6 +73,34 @@ func (q *Quorum) Election(s *quorum.Session, o election.Options) (*election.Elec
 	return e, nil
 }
 
+// Run runs work in one of all the programs that call it with the same parent, a znode of the job's own such as
+// "/my-job". It is election.Run on this Quorum's etcd: the copies queue on leases, and the Fence of the term guards the
+// work's transactions on Etcd. The session timeout is 8 s, unless Options.SessionTimeout is set.
+//
+// When Done is closed, the context of work ends, and Run returns Err. Close waits for that, so work must not call it.
+func (q *Quorum) Run(ctx context.Context, parent string, work func(context.Context, *election.Term) error) error {
+	q.mu.Lock()
+	if q.closed {
+		q.mu.Unlock()
+		return ErrClosed
+	}
+	q.ending.Add(1)
+	q.mu.Unlock()
+	defer q.ending.Done()
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(q.serving, func() { cancel(q.Err()) })()
+	err := election.Job{
+		Quorum: quorum.Options{Dial: q.dial, Timeout: q.timeout, Log: q.o.Log},
+		Parent: parent, Etcd: q.Etcd(), Prefix: q.o.Prefix,
+	}.Run(ctx, work)
+	if errors.Is(err, context.Canceled) {
+		return cmp.Or(q.Err(), err)
+	}
+	return err
+}
+
 // Register registers this process as a region server. o.Server must be set, and o.Parent defaults to the Quorum's. The
 // registration is closed with the Quorum. The error comes from package liveness, or matches ErrSession.
 func (q *Quorum) Register(ctx context.Context, s *quorum.Session, o liveness.Options) (*liveness.Registration, error) {

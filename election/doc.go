@@ -11,7 +11,8 @@
 //	term, err := candidate.Campaign(ctx) // waits until this program leads
 //	<-term.Lost()                        // stop working; term.Reason() says why
 //
-// With Options.Etcd, candidates also queue, and Term.Fence guards their writes to that etcd.
+// With Job.Etcd or Options.Etcd, candidates also queue, and Term.Fence guards their writes to that etcd. Everywhere
+// else, Term.Epoch lets a store refuse the writes of a leader that was paused.
 //
 // A candidate without a Parent uses "/hbase", as a cluster of Go servers does, but stays out of an HBase of Java
 // servers. It does not campaign where one has run, and withdraws when one starts (ErrHBase).
@@ -35,7 +36,7 @@
 //     embedded etcd takes no clients, so such an hquorum counts as any ZooKeeper;
 //   - any ZooKeeper: quorum.Connect with Servers, and no etcd. There is no queue
 //     then: candidates contend as Java masters do, all at once and in no fair order.
-//     And there is no fence: Fence returns ErrNoFence. Deadline is all that keeps a
+//     And there is no fence: Fence returns ErrNoFence. Only Deadline and Epoch keep a
 //     master that was paused from writing on.
 //
 // # Promises

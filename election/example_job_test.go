@@ -2,10 +2,14 @@ package election_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 
 	"github.com/hquorum/hquorum/election"
 	"github.com/hquorum/hquorum/quorum"
+	"github.com/hquorum/hquorum/shim"
+	"github.com/hquorum/hquorum/shim/store/mem"
 )
 
 // Several machines run this program, and one of them does the job.
@@ -26,4 +30,15 @@ func ExampleRun() {
 	// step 0
 	// step 1
 	// result: <nil>
+}
+
+// startQuorum starts a server on a free port.
+func startQuorum(ctx context.Context) (servers []string, stop func()) {
+	server, err := shim.New(ctx, shim.Config{}, mem.New())
+	port, listenErr := net.Listen("tcp", "127.0.0.1:0")
+	if err := errors.Join(err, listenErr); err != nil {
+		panic(err)
+	}
+	go func() { _ = server.Serve(port) }() // it ends with stop
+	return []string{port.Addr().String()}, func() { server.Close() }
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -102,7 +101,7 @@ func example(ctx context.Context) (err error) {
 func ExampleElection_Observe() {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	server, err := newServer(ctx)
+	server, err := shim.New(ctx, shim.Config{}, mem.New())
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -128,20 +127,4 @@ func ExampleElection_Observe() {
 	// Output:
 	// somebody is in office: false
 	// true
-}
-
-// newServer is a quorum in this process, over a store in memory.
-func newServer(ctx context.Context) (*shim.Server, error) {
-	return shim.New(ctx, shim.Config{}, mem.New())
-}
-
-// startQuorum starts a server on a free port.
-func startQuorum(ctx context.Context) (servers []string, stop func()) {
-	server, err := newServer(ctx)
-	port, listenErr := net.Listen("tcp", "127.0.0.1:0")
-	if err := errors.Join(err, listenErr); err != nil {
-		panic(err)
-	}
-	go func() { _ = server.Serve(port) }() // it ends with stop
-	return []string{port.Addr().String()}, func() { server.Close() }
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/znode"
@@ -32,36 +34,46 @@ const (
 // is not 0, this process must listen at it, on the address from which it connects, for as long as Run lasts. hquorum
 // then notices its death within a second.
 //
+// A paused process may go on working after its term. Send Term.Epoch with each write, and let the store refuse lower
+// epochs. The term has no Fence: for that, use Job or package hquorum.
+//
 // Other errors are that of ctx, ErrOptions, quorum.ErrOptions, and the errors with which the quorum refuses a request.
 func Run(
 	ctx context.Context, q quorum.Options, parent string, port uint16, work func(context.Context, *Term) error,
 ) error {
-	if err := znode.Path(parent).Validate(); err != nil || parent == "/" {
-		return fmt.Errorf("election: %w: parent %q: want a znode of the job's own, such as /my-job", ErrOptions, parent)
+	return Job{Quorum: q, Parent: parent, Port: port}.Run(ctx, work)
+}
+
+// Job holds the arguments of Run, for a job that also has a client of the quorum's etcd.
+type Job struct {
+	Quorum quorum.Options
+	Parent string
+	Port   uint16
+	// Etcd and Prefix are as in Options. With Etcd, the copies queue on its leases, and each term has a Fence.
+	Etcd   *clientv3.Client
+	Prefix string
+}
+
+// Run is like the function Run. It may also return ErrForeignEtcd, and the errors with which etcd refuses a request.
+func (j Job) Run(ctx context.Context, work func(context.Context, *Term) error) error {
+	if err := znode.Path(j.Parent).Validate(); err != nil || j.Parent == "/" {
+		return fmt.Errorf("election: %w: parent %q: want a znode of the job's own, such as /my-job",
+			ErrOptions, j.Parent)
 	}
-	q.Timeout = cmp.Or(q.Timeout, jobTimeout)
-	j := job{quorum: q, parent: parent, port: port, work: work}
+	j.Quorum.Timeout = cmp.Or(j.Quorum.Timeout, jobTimeout)
 	for range attempts(ctx) {
-		retry, err := j.inSession(ctx)
+		retry, err := j.inSession(ctx, work)
 		if !retry {
 			return err
 		}
-		q.Log.Warn().Err(err).Str("parent", parent).Msg("the job's session has ended; opening another")
+		j.Quorum.Log.Warn().Err(err).Str("parent", j.Parent).Msg("the job's session has ended; opening another")
 	}
 	return ctx.Err()
 }
 
-// job holds the arguments of Run.
-type job struct {
-	quorum quorum.Options
-	parent string
-	port   uint16
-	work   func(context.Context, *Term) error
-}
-
 // inSession serves terms for as long as one session lasts. retry reports whether another session may help.
-func (j job) inSession(ctx context.Context) (retry bool, err error) {
-	session, err := quorum.Connect(ctx, j.quorum)
+func (j Job) inSession(ctx context.Context, work func(context.Context, *Term) error) (retry bool, err error) {
+	session, err := quorum.Connect(ctx, j.Quorum)
 	if err != nil {
 		return errors.Is(err, quorum.ErrDisconnected) || errors.Is(err, quorum.ErrExpired), err
 	}
@@ -70,8 +82,8 @@ func (j job) inSession(ctx context.Context) (retry bool, err error) {
 	defer session.Close()
 	watching.Go(func() { closeIfLost(session) })
 	candidate, err := New(Options{
-		Client: session, Parent: j.parent, Server: j.name(), Margin: session.Timeout() / 4, WaitForPredecessor: true,
-		Log: j.quorum.Log,
+		Client: session, Parent: j.Parent, Server: j.name(), Margin: session.Timeout() / 4, WaitForPredecessor: true,
+		Etcd: j.Etcd, Prefix: j.Prefix, Log: j.Quorum.Log,
 	})
 	if err != nil {
 		return false, err
@@ -82,7 +94,7 @@ func (j job) inSession(ctx context.Context) (retry bool, err error) {
 		if err != nil {
 			return errors.Is(err, quorum.ErrExpired) || errors.Is(err, quorum.ErrClosed), err
 		}
-		if lost, err := j.serve(ctx, term); !lost {
+		if lost, err := j.serve(ctx, term, work); !lost {
 			return false, err
 		}
 	}
@@ -90,27 +102,27 @@ func (j job) inSession(ctx context.Context) (retry bool, err error) {
 }
 
 // serve runs the work for one term. lost reports whether the term was over when the work returned.
-func (j job) serve(ctx context.Context, term *Term) (lost bool, err error) {
+func (j Job) serve(ctx context.Context, term *Term, work func(context.Context, *Term) error) (lost bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(term.Context(), func() { cancel(term.Reason()) })()
-	err = j.work(ctx, term)
+	err = work(ctx, term)
 	if !time.Now().Before(term.Deadline()) { // after a pause, the work may notice that before the term's timer does
 		term.lose(ErrDoubt)
 	}
 	if term.Reason() == nil || errors.Is(term.Reason(), ErrResigned) {
 		return false, err
 	}
-	j.quorum.Log.Warn().Err(term.Reason()).AnErr("result", err).Str("parent", j.parent).Msg("the job's term has ended")
+	j.Quorum.Log.Warn().Err(term.Reason()).AnErr("result", err).Str("parent", j.Parent).Msg("the job's term has ended")
 	return true, nil
 }
 
 // name returns the name under which operators see the candidate. Nothing depends on its being unique.
-func (j job) name() payload.ServerName {
+func (j Job) name() payload.ServerName {
 	host, _ := os.Hostname() // if it fails, so does the parser
-	name, err := payload.ParseServerName(fmt.Sprintf("%s,%d,%d", host, j.port, time.Now().UnixMilli()))
+	name, err := payload.ParseServerName(fmt.Sprintf("%s,%d,%d", host, j.Port, time.Now().UnixMilli()))
 	if err != nil {
-		return payload.ServerName{Host: "localhost", Port: j.port, StartCode: time.Now().UnixMilli()}
+		return payload.ServerName{Host: "localhost", Port: j.Port, StartCode: time.Now().UnixMilli()}
 	}
 	return name
 }

@@ -47,10 +47,7 @@ func TestJobs(t *testing.T) {
 // TestJobFailover kills and pauses real copies of a job that has the default timeout.
 func TestJobFailover(t *testing.T) {
 	suite.In(t, suite.Faults)
-	binary := filepath.Join(t.TempDir(), "job")
-	if out, err := exec.Command("go", "build", "-o", binary, "./job").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v; want the job\n%s", err, out)
-	}
+	binary := buildJob(t, "./job")
 	t.Run("three members", func(t *testing.T) {
 		members := peer.Serve(t, 3, peer.HquorumOptions{})
 		j := jobs{t, binary, []string{members[0].Addr(), members[1].Addr(), members[2].Addr()}}
@@ -84,6 +81,14 @@ func TestJobFailover(t *testing.T) {
 		peer.Own(t, z)
 		jobs{t, binary, []string{z.Addr()}}.failOver(false, 11*time.Second) // 8 s, a tick, and the election
 	})
+}
+
+func buildJob(t *testing.T, dir string) (binary string) {
+	binary = filepath.Join(t.TempDir(), "job")
+	if out, err := exec.Command("go", "build", "-o", binary, dir).CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v; want the job\n%s", err, out)
+	}
+	return binary
 }
 
 // jobs starts copies of ./job.
