@@ -22,7 +22,7 @@ import (
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-const parent = "/hbase/"
+const parent, anyPort = "/hbase/", "127.0.0.1:0"
 
 // T is the part of testing.TB that a Cluster uses.
 type T interface {
@@ -37,7 +37,8 @@ type Cluster struct {
 	ctx     context.Context // ends with the test
 	running sync.WaitGroup
 	server  *zkserver.Server
-	address string
+	address string          // of the quorum, for the fake's own sessions
+	public  string          // of the quorum, for the program under test
 	session *quorum.Session // writes the persistent znodes
 	hbase   *fakehbase.HBase
 
@@ -49,6 +50,8 @@ type Cluster struct {
 	regions []fakehbase.Region
 	tables  []hbaserpc.TableSchema
 	lastID  int64 // of a region or a process
+	// closePublic closes the public port and its connections. It is nil while they are closed.
+	closePublic func()
 }
 
 // Start starts a quorum, an active master and some region servers, of which the first has hbase:meta. All of them end
@@ -70,11 +73,8 @@ func Start(t T, regionServers int) *Cluster {
 	c.must(c.register(c.master, "master", payload.Master{Server: c.master.name}))
 	c.must(c.write("hbaseid", payload.ClusterID{ID: rand.Text()}))
 	c.must(c.write("running", payload.NewClusterUp(time.Now())))
-	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: fakehbase.Version}}
 	for range regionServers {
-		p := c.start("regionserver", c.hbase.RegionServerAt)
-		c.servers = append(c.servers, p)
-		c.must(c.register(p, "rs/"+p.name.String(), info))
+		c.startRegionServer()
 	}
 	c.must(c.write("table/hbase:meta", payload.Table{State: payload.TableEnabled}))
 	c.must(c.moveMeta(c.servers[0].name))
@@ -97,17 +97,57 @@ func (c *Cluster) startQuorum() {
 		cancel()
 		_ = c.server.Close() // its data is of no use any more
 	})
-	port := c.listen()
+	c.server.SetPublicity(publicity{})
+	c.openPublic(anyPort)
+	port := c.listen(anyPort)
 	c.address = port.Addr().String()
 	c.running.Go(func() { _ = c.server.Serve(port) }) // until it is closed
-	c.session, err = quorum.Connect(ctx, quorum.Options{Servers: c.Quorum(), Timeout: sessionTimeout})
+	c.session, err = quorum.Connect(ctx, quorum.Options{Servers: []string{c.address}, Timeout: sessionTimeout})
 	c.must(err)
 	c.t.Cleanup(c.session.Close)
 }
 
-func (c *Cluster) listen() net.Listener {
+// publicity lets every client learn why a server has aborted, as hquorum does for an HBase without ACLs.
+type publicity struct{}
+
+func (publicity) MemberName(string) string { return "" }
+
+func (publicity) Shows(znode.Path) (servers, abortReasons bool) { return false, true }
+
+// openPublic serves the program under test at an address.
+func (c *Cluster) openPublic(address string) {
 	c.t.Helper()
-	port, err := net.Listen("tcp", "127.0.0.1:0")
+	port := c.listen(address)
+	open, cancel := context.WithCancel(c.ctx)
+	c.public, c.closePublic = port.Addr().String(), func() {
+		_ = port.Close() // it has no data to lose
+		cancel()
+	}
+	c.running.Go(func() { _ = c.server.Serve(listener{port, &process{alive: open}}) }) // until it is closed
+}
+
+// DisconnectQuorum takes the quorum away from the program under test: its connections end, and new ones are refused
+// until reconnect is called. The fake HBase goes on, so you can crash servers and move regions meanwhile. The program's
+// own sessions expire after their timeouts.
+func (c *Cluster) DisconnectQuorum() (reconnect func()) {
+	c.t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closePublic == nil {
+		c.t.Fatalf("hbasetest: the quorum is already disconnected")
+	}
+	c.closePublic()
+	c.closePublic = nil
+	return sync.OnceFunc(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.openPublic(c.public)
+	})
+}
+
+func (c *Cluster) listen(address string) net.Listener {
+	c.t.Helper()
+	port, err := net.Listen("tcp", address)
 	c.must(err)
 	return port
 }
@@ -136,9 +176,9 @@ func (c *Cluster) nextID() int64 {
 }
 
 // Quorum returns the quorum's address, for the field Servers of any package's Options.
-func (c *Cluster) Quorum() []string { return []string{c.address} }
+func (c *Cluster) Quorum() []string { return []string{c.public} }
 
-// Master returns the fake active master. After a crash of that master, it returns the zero value until FailOver.
+// Master returns the fake active master. After the end of that master, it returns the zero value until FailOver.
 func (c *Cluster) Master() payload.ServerName {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -148,7 +188,7 @@ func (c *Cluster) Master() payload.ServerName {
 	return c.master.name
 }
 
-// RegionServers returns the fake region servers that have not crashed, in the order of their start.
+// RegionServers returns the fake region servers that still run, in the order of their start.
 func (c *Cluster) RegionServers() []payload.ServerName {
 	c.mu.Lock()
 	defer c.mu.Unlock()

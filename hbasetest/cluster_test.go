@@ -137,6 +137,42 @@ func TestCandidateSucceedsTheMaster(t *testing.T) {
 	need(t, err)
 }
 
+func TestAddedServerGetsOrphanedRegions(t *testing.T) {
+	hbase, c := start(t)
+	for _, s := range hbase.RegionServers() {
+		hbase.Stop(s)
+	}
+	need(t, c.get(t.Context(), c.await(hbase.AddRegionServer(), locate.Live)))
+}
+
+func TestDroppedTableCanBeCreatedAgain(t *testing.T) {
+	hbase, c := start(t)
+	at := c.await(hbase.ServerOf("shop:items", "h"), locate.Live)
+	hbase.DisableTable("shop:items")
+	if err := c.get(t.Context(), at); !hbaserpc.Elsewhere(err) {
+		t.Errorf("Get in a disabled table = %v; want NotServingRegionException", err)
+	}
+	hbase.DropTable("shop:items")
+	if _, err := c.locator.Fresh(t.Context(), items, nil); !errors.Is(err, locate.ErrNoTable) {
+		t.Errorf("Fresh() in a dropped table = %v; want ErrNoTable", err)
+	}
+	hbase.CreateTable("shop:items")
+	need(t, c.get(t.Context(), c.await(hbase.ServerOf("shop:items", "h"), locate.Live)))
+}
+
+func TestHBaseGoesOnWhileTheQuorumIsDisconnected(t *testing.T) {
+	hbase, c := start(t)
+	c.await(hbase.ServerOf("shop:items", "h"), locate.Live)
+	for range 2 {
+		reconnect := hbase.DisconnectQuorum()
+		hbase.Crash(hbase.ServerOf("shop:items", "h"))
+		hbase.Move("shop:items", "h", hbase.AddRegionServer())
+		need(t, c.get(t.Context(), c.await(hbase.ServerOf("shop:items", "h"), locate.Unknown)))
+		reconnect()
+		c.await(hbase.ServerOf("shop:items", "h"), locate.Live)
+	}
+}
+
 // panickingT turns the failure of a test into a panic.
 type panickingT struct{ *testing.T }
 
@@ -145,6 +181,10 @@ func (panickingT) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format,
 func TestMistakesFailTheTest(t *testing.T) {
 	hbase := hbasetest.Start(panickingT{t}, 1)
 	hbase.CreateTable("a", "g")
+	hbase.CreateTable("off")
+	hbase.DisableTable("off")
+	hbase.Pause(hbase.RegionServers()[0])
+	hbase.DisconnectQuorum()
 	for want, mistake := range map[string]func(){
 		"want at least 1":          func() { hbasetest.Start(panickingT{t}, 0) },
 		"the table a exists":       func() { hbase.CreateTable("a") },
@@ -153,6 +193,11 @@ func TestMistakesFailTheTest(t *testing.T) {
 		"no table b":               func() { hbase.Split("b", "g") },
 		"already starts at":        func() { hbase.Split("a", "g") },
 		"not a live region server": func() { hbase.Move("a", "g", hbase.Master()) },
+		"off is disabled":          func() { hbase.Split("off", "g") },
+		"call DisableTable first":  func() { hbase.DropTable("a") },
+		"call Stop":                func() { hbase.Abort(hbase.Master(), "why") },
+		"is paused":                func() { hbase.Stop(hbase.RegionServers()[0]) },
+		"already disconnected":     func() { hbase.DisconnectQuorum() },
 		"not a live server":        func() { hbase.Crash(payload.ServerName{}) },
 	} {
 		func() {

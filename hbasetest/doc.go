@@ -11,6 +11,8 @@
 // locate, catalog and lookout. They store no rows: a Get finds nothing, or fails with NotServingRegionException if the
 // region is elsewhere. Other clients of HBase, such as gohbase, do not work with them.
 //
+// A test can add, stop, abort, pause and crash servers, change tables and their regions, and take the quorum away.
+//
 // Each method returns when the change is complete, so no region is ever seen in transition. The program under test
 // learns of a change a moment later, as it would from HBase: just after a crash of the server of hbase:meta, a look-up
 // can still fail. As with any HBase that has just started, a lookout needs about 20 s to call it healthy.

@@ -11,14 +11,17 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbaserpc"
+	"github.com/hquorum/hquorum/internal/testkit/fakehbase"
+	"github.com/hquorum/hquorum/internal/zkserver"
 	"github.com/hquorum/hquorum/quorum"
 	"github.com/hquorum/hquorum/shim/znode"
 )
 
-// This file has the fake masters and region servers, and the faults that a test can inject: crashes, pauses and
-// failovers.
+// This file has the fake masters and region servers, and the faults that a test can inject: crashes, stops, aborts,
+// pauses and failovers.
 
 // sessionTimeout is HBase's default.
 const sessionTimeout = 90 * time.Second
@@ -27,6 +30,7 @@ const sessionTimeout = 90 * time.Second
 type process struct {
 	name         payload.ServerName
 	role         string // such as master:16000, which HBase writes into the header of its znodes
+	znode        string // the path of its ephemeral znode
 	session      *quorum.Session
 	alive        context.Context
 	kill         func()
@@ -41,7 +45,7 @@ type process struct {
 // start starts a process with a port and a session, but no znode yet.
 func (c *Cluster) start(role string, newServer func(payload.ServerName) *hbaserpc.Server) *process {
 	c.t.Helper()
-	port := c.listen()
+	port := c.listen(anyPort)
 	p := &process{deathHandled: make(chan error, 1)}
 	p.name = payload.ServerName{Host: "127.0.0.1", Port: uint16(port.Addr().(*net.TCPAddr).Port), StartCode: c.nextID()}
 	p.role = fmt.Sprint(role, ":", p.name.Port)
@@ -85,6 +89,12 @@ func (p *process) pause() (resume func()) {
 			close(p.resumed)
 		}
 	})
+}
+
+func (p *process) paused() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pauses > 0
 }
 
 // waitWhilePaused waits while the process is paused. It fails if the process is dead.
@@ -153,6 +163,64 @@ func (c *Cluster) Crash(server payload.ServerName) {
 	}
 }
 
+// Stop stops the master or a region server as planned: it deletes its znode, and exits. Its regions move as after a
+// Crash. The quorum then records that a region server has reported no error.
+func (c *Cluster) Stop(server payload.ServerName) {
+	c.t.Helper()
+	c.exit(c.find(server), hbasemodel.ExitStopped, "")
+}
+
+// Abort ends a region server with a fatal error. As with HBase, that first looks like a Stop, and the quorum learns the
+// reason a moment later.
+func (c *Cluster) Abort(server payload.ServerName, reason string) {
+	c.t.Helper()
+	if server == c.Master() {
+		c.t.Fatalf("hbasetest: the quorum cannot tell a master's abort from its stop: call Stop")
+	}
+	c.exit(c.find(server), hbasemodel.ExitAborted, reason)
+}
+
+// exit lets a process give up its znode, and records how a region server has ended, as hquorum's checks do.
+func (c *Cluster) exit(p *process, how hbasemodel.Exit, reason string) {
+	c.t.Helper()
+	if p.paused() {
+		c.t.Fatalf("hbasetest: %s is paused, and cannot exit: resume or crash it", p.name)
+	}
+	isMaster := p.name == c.Master()
+	_, stat, err := c.session.Get(c.ctx, p.znode)
+	c.must(err)
+	// The process dies as soon as its znode is gone, perhaps before the reply.
+	if err := p.session.Delete(p.alive, p.znode, -1); p.alive.Err() == nil {
+		c.must(err)
+	}
+	c.must(<-p.deathHandled)
+	if !isMaster {
+		c.must(c.server.RecordExits(c.ctx, []zkserver.Departure{{
+			Session: znode.SessionID(p.session.ID()), Since: time.UnixMilli(stat.Ctime),
+			Exit: string(how), AbortReason: reason,
+		}}))
+	}
+}
+
+// AddRegionServer starts another region server, and returns its name. It gets only regions that have no live server.
+func (c *Cluster) AddRegionServer() payload.ServerName {
+	c.t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	name := c.startRegionServer()
+	c.must(c.reassign())
+	return name
+}
+
+func (c *Cluster) startRegionServer() payload.ServerName {
+	c.t.Helper()
+	p := c.start("regionserver", c.hbase.RegionServerAt)
+	c.servers = append(c.servers, p)
+	info := payload.RegionServerInfo{Version: &payload.VersionInfo{Version: fakehbase.Version}}
+	c.must(c.register(p, "rs/"+p.name.String(), info))
+	return p.name
+}
+
 // Pause freezes the master or a region server, as SIGSTOP or a long garbage collection does. It accepts connections,
 // but answers nothing and sends no heartbeats until resume is called. After 90 s its session expires, and it dies.
 func (c *Cluster) Pause(server payload.ServerName) (resume func()) {
@@ -196,18 +264,19 @@ func (c *Cluster) startBackup() *process {
 
 // register creates the ephemeral znode of a process, and runs handleDeath in the background.
 func (c *Cluster) register(p *process, name string, value payload.Encodable) error {
-	_, err := p.session.Create(c.ctx, parent+name, payload.Encode(p.role, value), zk.FlagEphemeral, nil)
+	p.znode = parent + name
+	_, err := p.session.Create(c.ctx, p.znode, payload.Encode(p.role, value), zk.FlagEphemeral, nil)
 	if err == nil {
-		c.running.Go(func() { p.deathHandled <- c.handleDeath(p, parent+name) })
+		c.running.Go(func() { p.deathHandled <- c.handleDeath(p) })
 	}
 	return err
 }
 
 // handleDeath waits until a process has lost its znode. It then kills the process, and reassigns its regions as a
 // master would.
-func (c *Cluster) handleDeath(p *process, path string) error {
+func (c *Cluster) handleDeath(p *process) error {
 	for {
-		_, stat, changed, err := c.session.Watch(c.ctx, path)
+		_, stat, changed, err := c.session.Watch(c.ctx, p.znode)
 		if err != nil {
 			return err
 		}

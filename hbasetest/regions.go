@@ -30,8 +30,43 @@ func (c *Cluster) CreateTable(table string, splits ...string) {
 		c.regions = append(c.regions, c.newRegion(name, starts[i], end, c.serverInTurn(len(c.regions))))
 	}
 	c.tables = append(c.tables, hbaserpc.TableSchema{Table: name, Families: []hbaserpc.FamilySchema{{Name: "cf"}}})
+	c.must(c.setState(name, payload.TableEnabled))
+}
+
+// DisableTable closes the regions of a table.
+func (c *Cluster) DisableTable(table string) {
+	c.t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	name := c.openRegionOf(table, "").Table
+	for i, r := range c.regions {
+		if r.Table == name {
+			c.regions[i].State = fakehbase.Closed
+		}
+	}
+	c.must(c.setState(name, payload.TableDisabled))
+}
+
+// DropTable deletes a table. As in HBase, it must be disabled.
+func (c *Cluster) DropTable(table string) {
+	c.t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.regionOf(table, "").State != fakehbase.Closed {
+		c.t.Fatalf("hbasetest: the table %s is enabled: call DisableTable first", table)
+	}
+	name := c.parse(table)
+	c.regions = slices.DeleteFunc(c.regions, func(r fakehbase.Region) bool { return r.Table == name })
+	c.tables = slices.DeleteFunc(c.tables, func(s hbaserpc.TableSchema) bool { return s.Table == name })
 	c.publish()
-	c.must(c.write("table/"+name.String(), payload.Table{State: payload.TableEnabled}))
+	c.must(c.session.Delete(c.ctx, parent+"table/"+name.String(), -1))
+}
+
+// setState publishes the regions, and then the state of their table.
+func (c *Cluster) setState(table payload.TableName, state payload.TableState) error {
+	c.publish()
+	c.hbase.SetState(table, state)
+	return c.write("table/"+table.String(), payload.Table{State: state})
 }
 
 // ServerOf returns the server to which the region of a row is assigned. The table may be hbase:meta.
@@ -50,7 +85,7 @@ func (c *Cluster) Split(table, row string) {
 	c.t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r := c.regionOf(table, row)
+	r := c.openRegionOf(table, row)
 	if r.Start == row {
 		c.t.Fatalf("hbasetest: a region of %s already starts at %q", table, row)
 	}
@@ -72,7 +107,7 @@ func (c *Cluster) Move(table, row string, to payload.ServerName) {
 		c.must(c.moveMeta(to))
 		return
 	}
-	c.regionOf(table, row).Server = to
+	c.openRegionOf(table, row).Server = to
 	c.publish()
 }
 
@@ -93,6 +128,15 @@ func (c *Cluster) regionOf(table, row string) *fakehbase.Region {
 		c.t.Fatalf("hbasetest: CreateTable has made no table %s", table)
 	}
 	return &c.regions[i]
+}
+
+func (c *Cluster) openRegionOf(table, row string) *fakehbase.Region {
+	c.t.Helper()
+	r := c.regionOf(table, row)
+	if r.State == fakehbase.Closed {
+		c.t.Fatalf("hbasetest: the table %s is disabled", table)
+	}
+	return r
 }
 
 func (c *Cluster) newRegion(table payload.TableName, start, end string, server payload.ServerName) fakehbase.Region {
@@ -120,7 +164,7 @@ func (c *Cluster) reassign() error {
 		return nil
 	}
 	for i, r := range c.regions {
-		if !slices.Contains(live, r.Server) {
+		if r.State != fakehbase.Closed && !slices.Contains(live, r.Server) {
 			c.regions[i].Server = c.serverInTurn(i)
 		}
 	}

@@ -27,6 +27,9 @@ type Region struct {
 	Leftover   bool               // the row has no regioninfo
 }
 
+// Closed is the State of a disabled table's regions. Their rows still name their last servers.
+const Closed = "CLOSED"
+
 const defaultTime = 1772359200000
 
 // name returns the region's name. By default, the encoded name is derived from the ID, or else from the start key.

@@ -83,7 +83,7 @@ func Reports(meta payload.ServerName, regions []Region) (all []*pb.ClusterWork_S
 	}
 	add(meta, hbaserpc.MetaRegion.Name)
 	for _, r := range regions {
-		if r.Server.Host != "" {
+		if r.Server.Host != "" && r.State != Closed {
 			add(r.Server, []byte(r.name()))
 		}
 	}
@@ -121,7 +121,7 @@ func (s regionServer) check(region *hbaserpc.RegionSpecifier) error {
 	h := s.hbase
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	has := func(r Region) bool { return r.Server == s.name && r.name() == string(region.Name) }
+	has := func(r Region) bool { return r.Server == s.name && r.State != Closed && r.name() == string(region.Name) }
 	if isMeta(region) && (h.metaAt.Host == "" || h.metaAt == s.name) || slices.ContainsFunc(h.regions, has) {
 		return nil
 	}
