@@ -101,6 +101,8 @@ func ExampleWatchSource() {
 		case liveness.Offline: // e.Cause says why, if the quorum is an hquorum
 			fmt.Println("offline:", e.Server)
 			return
+		case liveness.ViewLost, liveness.ViewRestored:
+			fmt.Println(e)
 		case liveness.BackendStall:
 			fmt.Println("many at once: look at the quorum first:", len(e.Servers))
 		}
