@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -21,15 +22,24 @@ import (
 // follow is the snippet of docs/go.md.
 func follow(
 	ctx context.Context, l *lookout.Lookout, reset func(*hbasemodel.Snapshot), apply func(hbasemodel.Event),
+	blind func(bool),
 ) (err error) {
 	events := l.Model().Subscribe(l.Model().LastEvent()) // before the snapshot
 	for batch := (hbasemodel.Batch{Missed: true}); err == nil; batch, err = events.Next(ctx) {
 		if batch.Missed { // at first, and whenever you fall 4,096 events behind
 			now, _ := l.Model().Snapshot("/hbase") // nil until HBase starts
 			reset(now)
+			blind(l.Away() != nil)
 		}
 		for _, e := range batch.Events {
-			apply(e) // e.Cluster, e.Kind, e.Server, e.Cause
+			switch e.Kind {
+			case hbasemodel.ViewLost: // e.Note says why
+				blind(true)
+			case hbasemodel.ViewRestored:
+				blind(false)
+			default:
+				apply(e) // e.Cluster, e.Kind, e.Server, e.Cause
+			}
 		}
 	}
 	return err
@@ -97,7 +107,7 @@ func TestEventsFromASnapshot(t *testing.T) {
 						delete(got, e.Server)
 					}
 				}
-				running.Go(func() { _ = follow(t.Context(), l, reset, apply) })
+				running.Go(func() { _ = follow(t.Context(), l, reset, apply, func(bool) {}) })
 				synctest.Wait()
 				if !maps.Equal(got, want) || snapshots != c.wantSnapshots {
 					t.Errorf("got %v from %d snapshots, want %v from %d", got, snapshots, want, c.wantSnapshots)
@@ -105,4 +115,31 @@ func TestEventsFromASnapshot(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The snippet starts during an outage, and then sees a second one.
+func TestSnippetKnowsWhenItIsBlind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := sourcetest.NewQuorum(time.Now)
+		q.Cluster(1, 0)
+		l := lookout.New(lookout.Options{Quorum: q})
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { _ = l.Run(t.Context()) })
+		var got []bool
+		follow := func() {
+			blind := func(is bool) { got = append(got, is) }
+			_ = follow(t.Context(), l, func(*hbasemodel.Snapshot) {}, func(hbasemodel.Event) {}, blind)
+		}
+		leave := func() { q.Go(errors.New("refused")) }
+		for _, step := range []func(){leave, func() { running.Go(follow) }, q.Return, leave, q.Return} {
+			time.Sleep(time.Minute)
+			step()
+		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if want := []bool{true, false, true, false}; !slices.Equal(got, want) {
+			t.Errorf("got the calls of blind %v; want %v", got, want)
+		}
+	})
 }

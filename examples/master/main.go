@@ -4,8 +4,8 @@
 //
 // It listens at a port, so hquorum notices its death within a second. On ZooKeeper, that takes up to 10 s.
 //
-// It campaigns under the znode /example, and so leaves an HBase on the same quorum alone. For a cluster's master, with
-// a queue and a fence, see examples/zetta.
+// It campaigns under the znode /example, and so leaves an HBase on the same quorum alone. For a job with a queue and a
+// fence, see Run of package hquorum. For a cluster's master, see examples/zetta.
 package main
 
 import (

@@ -132,7 +132,8 @@ Give a job a parent znode of its own: --cluster /my-job. Without --cluster, the 
 To compete with HBase's masters, pass --cluster /hbase. New znodes get the ACL of their parent.
 
 With a COMMAND: hquorum runs it only while this candidate is the active master, with
-HQUORUM_EPOCH, HQUORUM_MASTER and HQUORUM_ZNODE in its environment. When it ends, hquorum resigns.
+HQUORUM_EPOCH, HQUORUM_MASTER and HQUORUM_ZNODE in its environment. When it ends, hquorum resigns,
+and the next candidate runs its own: a job in three crontabs runs three times, one at a time.
 stdout is the command's; hquorum's own lines go to stderr.
 
 How the command is stopped:
@@ -152,8 +153,8 @@ active master's host and port replaces it at once, as HBase's masters do, unless
 --wait-for-predecessor.
 
 Nothing fences the command: after a pause it may still write although another master is active.
-Send HQUORUM_EPOCH, which only grows, with each write and refuse lower ones, or use Go (package
-election).
+Send HQUORUM_EPOCH, which only grows, with each write and refuse lower ones, or use Go (Run of
+package hquorum).
 
 Exit code: 0 you stopped it, or the command's own; 75 the term ended by itself, run it again; 1 an
 error.`,

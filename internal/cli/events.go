@@ -166,9 +166,10 @@ func describeEvent(e *hbasemodel.Event) (text string, look hue) {
 	}
 	switch e.Kind {
 	case hbasemodel.MasterLost, hbasemodel.RegionServerOffline, hbasemodel.ClusterDown, hbasemodel.ClusterLost,
-		hbasemodel.ClusterIDChanged, hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.ProcedureAborted:
+		hbasemodel.ClusterIDChanged, hbasemodel.MetaLost, hbasemodel.ZnodeBroken, hbasemodel.ProcedureAborted,
+		hbasemodel.ViewLost:
 		return text, red
-	case hbasemodel.MasterElected, hbasemodel.RegionServerOnline, hbasemodel.ClusterUp:
+	case hbasemodel.MasterElected, hbasemodel.RegionServerOnline, hbasemodel.ClusterUp, hbasemodel.ViewRestored:
 		return text, green
 	case hbasemodel.RegionServerRestarted, hbasemodel.BackupLeft, hbasemodel.DrainStart, hbasemodel.SwitchFlip:
 		return text, amber

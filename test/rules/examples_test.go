@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// TestFirstPackagesHaveWholeExamples checks the packages in the first table of docs/go.md, and lookout. An example is
-// whole if go/doc can make a program of it, which fails if it needs another file.
+// TestFirstPackagesHaveWholeExamples checks the packages in the first table of docs/go.md. An example is whole if
+// go/doc can make a program of it, which fails if it needs another file.
 func TestFirstPackagesHaveWholeExamples(t *testing.T) {
 	page, err := os.ReadFile("../../docs/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := []string{"lookout"}
+	var names []string
 	table := regexp.MustCompile(`(?m)(^\|.*\n)+`).Find(page)
 	for _, row := range regexp.MustCompile("(?m)`(\\w+)` \\|$").FindAllSubmatch(table, -1) {
 		names = append(names, string(row[1]))
