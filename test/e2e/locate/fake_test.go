@@ -15,6 +15,7 @@ import (
 
 	"github.com/hquorum/hquorum/dashboard"
 	"github.com/hquorum/hquorum/election"
+	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbasemodel/payload"
 	"github.com/hquorum/hquorum/hbasemodel/zksource"
 	"github.com/hquorum/hquorum/hbaserpc"
@@ -48,10 +49,19 @@ type controlledHBase interface {
 	CreateTable(table string, splits ...string)
 	Split(table, row string)
 	Move(table, row string, to payload.ServerName)
+	DisableTable(table string)
+	DropTable(table string)
+	AddRegionServer() payload.ServerName
+	Stop(payload.ServerName)
+	Abort(server payload.ServerName, reason string)
 	Crash(payload.ServerName)
 	Pause(payload.ServerName) (resume func())
 	FailOver() payload.ServerName
+	DisconnectQuorum() (reconnect func())
 }
+
+// abortReason is also in testdata/Fatal.java.
+const abortReason = "the disk is full"
 
 // watchSteps returns what a program has seen after each step.
 func watchSteps(t *testing.T, hbase controlledHBase) []string {
@@ -92,9 +102,47 @@ func watchSteps(t *testing.T, hbase controlledHBase) []string {
 	next := hbase.FailOver()
 	p.names[next] = "m1"
 	p.await("after a failover", "m1 with 0 backups", p.masters)
+	p.record("after the failover", p.regions())
+
+	p.watchExits(hbase)
+
+	reconnect := hbase.DisconnectQuorum()
+	p.record("liveness", p.event())
+	p.await("without the quorum", "[,k) rs0 unknown OPEN; [k,) rs0 unknown OPEN; ", p.regions)
+	reconnect()
+	p.record("liveness", p.event())
+	p.await("with the quorum", "[,k) rs0 live OPEN; [k,) rs0 live OPEN; ", p.regions)
+
+	second = p.locate("m")
+	hbase.DisableTable("orders")
+	p.await("a disabled table", "DISABLED", p.tableState)
+	p.record("its regions", p.regions())
+	p.record("its last place", p.get(second))
+	hbase.DropTable("orders")
+	p.await("a dropped table", "none", p.tableState)
+	p.record("its regions", p.regions())
+
+	hbase.Stop(next)
+	p.await("after the master's stop", "none", p.masters)
 	p.record("departures", p.departures())
-	p.record("at the end", p.regions())
 	return p.observations
+}
+
+// watchExits adds two region servers, of which one stops and the other aborts.
+func (p *program) watchExits(hbase controlledHBase) {
+	for _, want := range []hbasemodel.Exit{hbasemodel.ExitStopped, hbasemodel.ExitAborted} {
+		added := hbase.AddRegionServer()
+		p.names[added] = "the one that " + string(want)
+		p.record("liveness", p.event())
+		if want == hbasemodel.ExitStopped {
+			hbase.Stop(added)
+		} else {
+			hbase.Abort(added, abortReason)
+		}
+		p.record("liveness", p.event())
+		p.await("the exit", want, func() any { return p.snapshot().Departures.Rows[0].Exit })
+		p.record("it has a reason", strings.Contains(p.snapshot().Departures.Rows[0].AbortReason, abortReason))
+	}
 }
 
 // program uses the public packages, and knows only the quorum's address.
@@ -218,13 +266,16 @@ func (p *program) campaign(parent string) error {
 	return err
 }
 
-// event returns the next event of package liveness.
+// event returns the next event of package liveness. It skips Explained, which depends on when the cause is learned.
 func (p *program) event() string {
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
 	event, err := p.watcher.Next(ctx)
 	peer.Need(p.t, err)
-	if e, is := event.(liveness.Offline); is {
+	switch e := event.(type) {
+	case liveness.Explained:
+		return p.event()
+	case liveness.Offline:
 		return fmt.Sprintf("%s is offline: %s, crashed: %v", p.names[e.Server], e.Cause, e.Departure.Crashed)
 	}
 	return fmt.Sprintf("%T", event)
@@ -238,13 +289,26 @@ func (p *program) masters() any {
 	return fmt.Sprintf("%s with %d backups", p.names[now.Masters.Active.Server], len(now.Masters.Backups))
 }
 
-// departures lists the departures of the cluster's own servers.
-func (p *program) departures() (all []string) {
+func (p *program) snapshot() *hbasemodel.Snapshot {
 	now, err := p.lookout.Model().Snapshot("/hbase")
 	peer.Need(p.t, err)
-	for _, d := range now.Departures.Rows {
+	return now
+}
+
+func (p *program) tableState() any {
+	for _, table := range p.snapshot().Tables.Rows {
+		if table.Name == orders.Qualifier {
+			return table.State.String()
+		}
+	}
+	return "none"
+}
+
+// departures lists the departures of the cluster's own servers.
+func (p *program) departures() (all []string) {
+	for _, d := range p.snapshot().Departures.Rows {
 		if name := p.names[d.Server]; name != "" {
-			all = append(all, fmt.Sprintf("%s %s: %s, crashed: %v;", d.Role, name, d.Cause, d.Crashed))
+			all = append(all, fmt.Sprintf("%s %s: %s, %s, failed: %v;", d.Role, name, d.Cause, d.Words(), d.Failed()))
 		}
 	}
 	return all
@@ -258,12 +322,26 @@ type realHBase struct {
 
 func startReal(t *testing.T) realHBase {
 	h := realHBase{startCluster(t, peer.HBase26), t}
-	_, err := h.hbase.Start(peer.Master)
-	peer.Need(t, err)
+	peer.Need(t, h.hbase.AddClass(t.Context(), "testdata/Fatal.java"))
+	// The members learn of aborts from the web UI.
+	h.start(peer.Master, fmt.Sprint("hbase.master.info.port=", h.freePort()),
+		"hbase.master.info.bindAddress=127.0.0.1", "hbase.regionserver.info.bindAddress=127.0.0.1")
 	peer.Need(t, h.hbase.AwaitStatus(t.Context(), 4*time.Minute, "a backup master", func(s peer.Status) bool {
 		return len(s.Backups) == 1
 	}))
 	return h
+}
+
+func (h realHBase) freePort() int {
+	port, err := peer.FreePort()
+	peer.Need(h.t, err)
+	return port
+}
+
+func (h realHBase) start(role peer.Role, properties ...string) *peer.HBaseServer {
+	process, err := h.hbase.StartAt(role, h.freePort(), properties...)
+	peer.Need(h.t, err)
+	return process
 }
 
 func (h realHBase) Quorum() []string { return []string{h.servers} }
@@ -327,4 +405,42 @@ func (h realHBase) FailOver() payload.ServerName {
 	status := h.status()
 	h.Crash(h.parse(status.Active))
 	return h.parse(status.Backups[0])
+}
+
+func (h realHBase) DisableTable(table string) { h.table(h.t, table).run("disable") }
+
+func (h realHBase) DropTable(table string) { h.table(h.t, table).run("drop") }
+
+func (h realHBase) AddRegionServer() payload.ServerName {
+	h.awaitMaster()
+	process := h.start(peer.RegionServer, "hbase.coprocessor.regionserver.classes=Fatal")
+	poll.Until(h.t, 4*time.Minute, "another region server", func() bool { return process.Said("Serving as") })
+	all := h.RegionServers()
+	return all[slices.IndexFunc(all, func(s payload.ServerName) bool { return int(s.Port) == process.Port })]
+}
+
+func (h realHBase) awaitMaster() { peer.Need(h.t, h.java.AwaitInitialised(h.t.Context())) }
+
+// Stop asks the master to stop, because SIGTERM may end it without a word to the quorum.
+func (h realHBase) Stop(server payload.ServerName) {
+	if process := h.process(server); process.Role == peer.RegionServer {
+		peer.Need(h.t, process.Signal(syscall.SIGTERM))
+		return
+	}
+	peer.Need(h.t, h.java.Do(h.t.Context(), nil, "run", "Fatal", "stop-master"))
+}
+
+func (h realHBase) Abort(server payload.ServerName, _ string) {
+	peer.Need(h.t, h.java.Do(h.t.Context(), nil, "run", "Fatal", "abort", server.String()))
+}
+
+func (h realHBase) DisconnectQuorum() (reconnect func()) {
+	for _, m := range h.members {
+		peer.Need(h.t, m.Kill())
+	}
+	return func() {
+		for _, m := range h.members {
+			peer.Need(h.t, m.Launch())
+		}
+	}
 }
