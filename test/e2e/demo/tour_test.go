@@ -158,7 +158,7 @@ func (u *user) occupy(addresses ...string) {
 func (u *user) runExamples(quorum string) {
 	want := map[string]string{
 		"hbase": `get row "15": cf1:a = "Hello Word"`, "embed": "event: EventNodeDeleted", "master": "in office",
-		"regionserver": "registered /", "zetta": "the quorum serves",
+		"pager": "2 region servers", "regionserver": "registered /", "zetta": "the quorum serves",
 	}
 	commands := u.findAll(`(?m)^(go run .*)`, u.readFile("examples/README.md")+u.readFile("examples/hbase/README.md"))
 	if len(commands) != len(want)+1 {
