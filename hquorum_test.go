@@ -331,6 +331,11 @@ func TestGone(t *testing.T) {
 	if _, err := q.Meta(); err == nil {
 		t.Error("it knows where hbase:meta is")
 	}
+	poll.Until(t, time.Minute, "the model to notice", func() bool { return q.Model().Away() != nil })
+	first := must[liveness.Event](t)(q.Watch(liveness.WatchOptions{}).Next(ctx))
+	if lost, _ := first.(liveness.ViewLost); !strings.Contains(lost.Explanation, e.Endpoint()) {
+		t.Errorf("the first event = %v; want a ViewLost that names %s", first, e.Endpoint())
+	}
 	// A session waits for the quorum, and says what for.
 	for _, ask := range []func(context.Context) error{
 		func(ctx context.Context) error { _, err := q.Session(ctx); return err },

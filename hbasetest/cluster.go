@@ -98,7 +98,9 @@ func (c *Cluster) startQuorum() {
 		_ = c.server.Close() // its data is of no use any more
 	})
 	c.server.SetPublicity(publicity{})
-	c.openPublic(anyPort)
+	public := c.listen(anyPort)
+	c.public = public.Addr().String()
+	c.servePublic(public)
 	port := c.listen(anyPort)
 	c.address = port.Addr().String()
 	c.running.Go(func() { _ = c.server.Serve(port) }) // until it is closed
@@ -114,12 +116,10 @@ func (publicity) MemberName(string) string { return "" }
 
 func (publicity) Shows(znode.Path) (servers, abortReasons bool) { return false, true }
 
-// openPublic serves the program under test at an address.
-func (c *Cluster) openPublic(address string) {
-	c.t.Helper()
-	port := c.listen(address)
+// servePublic serves the program under test.
+func (c *Cluster) servePublic(port net.Listener) {
 	open, cancel := context.WithCancel(c.ctx)
-	c.public, c.closePublic = port.Addr().String(), func() {
+	c.closePublic = func() {
 		_ = port.Close() // it has no data to lose
 		cancel()
 	}
@@ -141,7 +141,7 @@ func (c *Cluster) DisconnectQuorum() (reconnect func()) {
 	return sync.OnceFunc(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.openPublic(c.public)
+		c.servePublic(c.listen(c.public))
 	})
 }
 
