@@ -15,7 +15,8 @@ import (
 )
 
 func TestRunQueuesOnLeasesAndCloseHandsOver(t *testing.T) {
-	o := hquorum.Options{Endpoints: []string{etcdtest.Start(t).Endpoint()}, Prefix: "/mine/", SessionTimeout: time.Minute}
+	endpoints := []string{etcdtest.Start(t).Endpoint()}
+	o := hquorum.Options{Endpoints: endpoints, Prefix: "/mine/", SessionTimeout: time.Minute}
 	observer := start(t, o)
 	type leader struct {
 		index int

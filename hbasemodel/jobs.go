@@ -35,8 +35,12 @@ const jobRank = 2
 // markJob sets the field Job in events about c, and returns them.
 func (c *cluster) markJob(events []Event) []Event {
 	for i := range events {
-		marks := Cluster{Parent: c.parent, Java: c.usedByHBase, IDOrigin: originOf(c.nodes["hbaseid"]), Counts: c.kinds()}
-		events[i].Job = marks.rank() == jobRank
+		events[i].Job = c.isJob()
 	}
 	return events
+}
+
+func (c *cluster) isJob() bool {
+	marks := Cluster{Parent: c.parent, Java: c.usedByHBase, IDOrigin: originOf(c.nodes["hbaseid"]), Counts: c.kinds()}
+	return marks.rank() == jobRank
 }

@@ -134,7 +134,8 @@ func (l *Locator) Close() {
 // is gone, or that the table is disabled, is no error: Location.Err tells.
 //
 // While the quorum is away, look-ups ask hbase:meta where it last was. If hbase:meta cannot be asked, Locate gives the
-// last known place (Location.Stale), unless that server is known to be gone. It waits at most 100 ms for a newer answer.
+// last known place (Location.Stale), unless that server is known to be gone. It waits at most 100 ms for a newer
+// answer.
 func (l *Locator) Locate(ctx context.Context, table payload.TableName, row []byte) (Location, error) {
 	table = named(table)
 	if table == MetaTable {

@@ -26,10 +26,10 @@ func main() {
 	servers := flag.String("quorum", "127.0.0.1:2181", "the quorum's servers, host:port,…")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, []string{*servers}, log.Printf); err != nil && ctx.Err() == nil {
+	if err := run(ctx, []string{*servers}, log.Printf); ctx.Err() == nil {
 		log.Fatal(err)
 	}
+	stop()
 }
 
 // run follows all clusters of the quorum until ctx ends. A real pager would send the lines with PAGE to a person.

@@ -56,7 +56,8 @@ func (p *replaySink) Reset() {
 func (p *replaySink) Outage(o hbasemodel.Outage) {
 	p.outage = o
 	for _, c := range p.Clusters() {
-		p.Writer().Report(hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()})
+		gap := hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()}
+		p.Writer().Report(gap)
 	}
 }
 
