@@ -192,9 +192,16 @@ func (s *Subscription) take() (Batch, <-chan struct{}) {
 
 // Report adds an event from outside, such as AnomalyRaised. The model gives it an
 // ID and, where it has no Time, one.
-func (m *Model) Report(e Event) {
+func (w Writer) Report(e Event) {
+	m := w.model
 	if e.Time.IsZero() {
 		e.Time = m.now()
 	}
-	m.log.append([]Event{e})
+	events := []Event{e}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c := m.clusters[e.Cluster]; c != nil {
+		c.markJob(events)
+	}
+	m.log.append(events)
 }

@@ -55,7 +55,10 @@ func (p *replaySink) Reset() {
 // Outage implements hbasemodel.OutageSink.
 func (p *replaySink) Outage(o hbasemodel.Outage) {
 	p.outage = o
-	p.Model.Outage(o)
+	for _, c := range p.Clusters() {
+		gap := hbasemodel.Event{Kind: hbasemodel.OutageSeen, Cluster: c.Parent, Time: o.From, Note: o.Note()}
+		p.Writer().Report(gap)
+	}
 }
 
 // Ready implements hbasemodel.Sink.
