@@ -147,7 +147,7 @@ func reportHotRegion(s *simulation) {
 	s.must(err)
 	probes := *now.Probes
 	probes.Reports, probes.Census = reports, census
-	s.l.Model().SetProbes("/hbase", &probes)
+	s.l.Model().Writer().SetProbes("/hbase", &probes)
 	s.l.Reevaluate()
 }
 
