@@ -57,11 +57,10 @@ func (t *Term) Reason() error { return context.Cause(t.ctx) }
 // run under it.
 func (t *Term) Context() context.Context { return t.ctx }
 
-// Deadline is until when nobody else can be in office, unless somebody deletes the
-// znode by hand, even if the quorum says nothing more. It is in the past once the
-// term has ended in doubt. Each word of the quorum moves it, which is asked six times
-// within the session's timeout. It goes by this machine's monotonic clock, which may
-// stand still while the machine does: the Fence does not depend on it.
+// Deadline returns the time until which no other candidate can lead, even if the quorum never answers again. That does
+// not hold if somebody deletes the znode or ends the session early. Each answer of the quorum extends the deadline, and
+// the term asks six times per session timeout. Ignore it once the term has ended. It uses the monotonic clock, which
+// may stand still while the machine is suspended; Fence does not depend on that clock.
 func (t *Term) Deadline() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()

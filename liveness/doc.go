@@ -30,7 +30,7 @@
 // program joins an HBase of Java servers only if it names the Parent. Otherwise it
 // does not register where one has run, and withdraws when one starts (ErrHBase).
 //
-// Watch promises that each event is told once and in the order of the model's, but
+// Watch promises that each event is told once, and those of one server in order, but
 // that servers whose sessions expired are held back for a moment
 // (WatchOptions.Hold): three or more, and a fifth of all, that expired within one
 // session timeout are one BackendStall, since servers do not die together by

@@ -133,7 +133,7 @@ func (r *Registration) Server() payload.ServerName { return r.o.Server }
 func (r *Registration) Path() string { return r.path }
 
 // Czxid is the transaction that made the znode: larger than that of any earlier
-// registration.
+// registration, unless the quorum was restored.
 func (r *Registration) Czxid() int64 { return r.czxid }
 
 // Close withdraws the registration: it is Lost from now on, and the znode is
