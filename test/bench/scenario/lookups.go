@@ -76,7 +76,9 @@ func (b *Bench) lookUps(ctx context.Context, quorums []*server.Server, clients, 
 		if clients == stormClients {
 			d = 0
 		}
-		return false, s.addSample(func() (load.Sample, error) { return lookUpsAt(s.server, clients).Run(ctx, d) })
+		profiled := b.profile(ctx, s.server, point, d)
+		err := s.addSample(func() (load.Sample, error) { return lookUpsAt(s.server, clients).Run(ctx, d) })
+		return false, errors.Join(err, profiled())
 	})
 	if err != nil {
 		return fmt.Errorf("%d clients: %w", clients, err)
