@@ -118,7 +118,7 @@ func (s *service) masters(api huma.API) {
 type someServers struct {
 	params.ClusterInput
 	params.PageInput
-	Draining string `query:"draining" enum:"true,false" doc:"only servers that are draining, or only those that are not"`
+	Draining string `query:"draining" enum:"true,false" doc:"only servers that are draining, or only the others"`
 }
 
 // serverRegions asks for the regions of a server.

@@ -49,7 +49,8 @@ var scenes = map[string][]string{
 	"lagging": {
 		"peer dr ENABLED", "create replication/rs/$rs2/dr/rs2%2C16020%2C1772359200000.1772363400000",
 		"create replication/rs/$rs2/dr/rs2%2C16020%2C1772359200000.1772366400000", "wait 9m",
-		`answers {reports: {expires: 2030-01-01T00:00:00Z, peers: {dr: {lagMs: 571000, server: "$rs2", stalled: true}}}}`,
+		`answers {reports: {expires: 2030-01-01T00:00:00Z, ` +
+			`peers: {dr: {lagMs: 571000, server: "$rs2", stalled: true}}}}`,
 	},
 }
 

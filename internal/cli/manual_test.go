@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,20 +12,6 @@ import (
 	"github.com/hquorum/hquorum/internal/monitor/doctor"
 	"github.com/hquorum/hquorum/internal/testkit/reference"
 )
-
-// checkManualPage checks that a page of the manual has the wanted text, or writes it with -update.
-func checkManualPage(t *testing.T, page, want string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(page)
-	if err != nil || string(got) != want {
-		t.Errorf("got an outdated %s (%v); want what go test ./internal/cli -run Manual -update writes", page, err)
-	}
-}
 
 // ruleFamilies has the heading for each first letter of the rules' IDs.
 var ruleFamilies = map[byte]string{

@@ -37,8 +37,8 @@ type update struct {
 	Whole bool           `json:"whole,omitempty"`
 	// Outdated means that the browser must fetch the page again, for its costly cards.
 	Outdated bool `json:"outdated,omitempty"`
-	// Figures are for the bars.
-	Figures []figures `json:"figures,omitempty"`
+	// Figures are for the bars. An empty list means that the earlier ones are no longer known.
+	Figures []figures `json:"figures,omitzero"`
 }
 
 // stream keeps one reader's page up to date.
@@ -50,7 +50,8 @@ type stream struct {
 	// have are the cards that the reader has, with their hashes.
 	have []renderedCard
 	// ready is when a card may be sent again.
-	ready map[string]time.Time
+	ready      map[string]time.Time
+	hasFigures bool // the last figures that were sent are known ones
 	// counted is when figures were sent last, sent is when anything was.
 	counted, sent time.Time
 	// outdated is the last update's Outdated.
@@ -167,12 +168,15 @@ func (s *stream) look(ctx context.Context, r *http.Request) (late time.Duration,
 		}
 	}
 	if now.Sub(s.counted) >= fastInterval-together || u.Whole || hasBars(u.Cards) {
-		u.Figures, s.counted = v.figures(cards), now
+		if u.Figures, s.counted = v.figures(cards), now; u.Figures == nil && s.hasFigures {
+			u.Figures = []figures{}
+		}
+		s.hasFigures = len(u.Figures) > 0
 	}
 	u.Outdated = slices.ContainsFunc(s.have, func(d renderedCard) bool {
 		return isCostly(d.ID) && d.Hash != v.revision(d.ID)
 	})
-	if len(u.Cards)+len(u.Figures) == 0 && u.Outdated == s.outdated && s.untilHeartbeat() > together {
+	if len(u.Cards) == 0 && u.Figures == nil && u.Outdated == s.outdated && s.untilHeartbeat() > together {
 		return late, nil
 	}
 	return late, s.update(u)

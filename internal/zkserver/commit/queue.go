@@ -41,8 +41,8 @@ type Write struct {
 	// Term is the term for which another server forwarded the write to this one. The write is dropped when that term
 	// ends. Term is 0 for this server's own writes.
 	Term znode.Zxid
-	// Delayed means that no client waits for the write. It then waits for up to MaxDelay, to share a record with the next
-	// write. It keeps its place in the order.
+	// Delayed means that no client waits for the write. It then waits for up to MaxDelay, to share a record with the
+	// next write. It keeps its place in the order.
 	Delayed bool
 
 	callerCtx   context.Context // if set and it ends before the write is sent, the write is dropped

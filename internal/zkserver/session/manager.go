@@ -66,8 +66,8 @@ type Manager struct {
 	renewErr      atomic.Pointer[error] // why the last renewal failed; it points to nil after a success
 	// askedToLeave has the IDs of the live sessions that were asked to leave since the server stepped aside.
 	askedToLeave sync.Map
-	// shortElsewhere has the sessions that other servers have opened and still own, with the moment until which each may
-	// be short.
+	// shortElsewhere has the sessions that other servers have opened and still own, with the moment until which each
+	// may be short.
 	shortElsewhere sync.Map
 
 	// mu guards the next group of fields, and the sessions and orphans in it. It may be taken under the replica's lock,

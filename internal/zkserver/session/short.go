@@ -24,7 +24,7 @@ const (
 	// maxOpenTime is how long the opening of a short session may have taken. A store that is slower than this might not
 	// store the close within closeWindow.
 	maxOpenTime = 50 * time.Millisecond
-	// closeWindow is the time in which the close of a short session is stored: commit.MaxDelay, maxOpenTime and a margin.
+	// closeWindow is how long a short session's close takes to be stored: commit.MaxDelay, maxOpenTime and a margin.
 	closeWindow = 100 * time.Millisecond
 )
 

@@ -411,8 +411,9 @@ await check('several clusters', async () => {
   await shows(page, 'No master is active', 3000, '#master');
 });
 await check('where the quorum does not tell, there is a note and no bar', async () => {
-  await cue('conceal');
   await go(page, 'servers');
+  await page.locator('.tile.measured').first().waitFor();
+  await cue('conceal');
   await shows(page, 'are not available', 5000, '#servers');
   equal(await page.locator('.tile.measured').count(), 0, 'bars');
 });

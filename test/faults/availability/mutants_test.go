@@ -67,7 +67,8 @@ var planted = []mutant{
 		{"internal/zkserver/session/short.go", "if !ok {", "if !ok || true {"},
 		// Other writes would store the close before the test's client is back.
 		{"internal/zkserver/session/short.go", "short && m.end(ctx, s, true, func(commit.Outcome) {}) == nil",
-			"short && time.AfterFunc(70*time.Millisecond, func() { _ = m.End(m.ctx, s, func(commit.Outcome) {}) }) != nil"},
+			"short && time.AfterFunc(70*time.Millisecond, " +
+				"func() { _ = m.End(m.ctx, s, func(commit.Outcome) {}) }) != nil"},
 	}},
 	{name: "what may have been done is tried again", faults: []string{"shim-lost-answers"}, edits: []edit{
 		{"internal/zkserver/commit/applier.go", "return b.record.Head == rec.Head", "return false"},

@@ -235,6 +235,7 @@
     skew = update.now - Date.now();
     if (update.whole) rebuild(update.cards, true);
     else for (const c of update.cards || []) swap(c.id, c.hash, c.html, true);
+    if (update.figures?.length === 0) for (const f of figures.values()) f.left = [];
     for (const f of update.figures || []) figures.set(f.card, { hash: f.hash, left: f.left, total: f.total, at: now() });
     if (update.figures || update.cards) drawBars();
     outdatedSince = update.outdated ? outdatedSince ?? Date.now() : null;
