@@ -10,6 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/hquorum/hquorum/hbasemodel/payload"
+	"github.com/hquorum/hquorum/internal/hbase/detect"
 	"github.com/hquorum/hquorum/internal/zkclient"
 	"github.com/hquorum/hquorum/quorum"
 )
@@ -72,6 +73,11 @@ func (c *candidacy) takeOffice(ctx, first context.Context) (*Term, error) {
 			}
 			c.await(first, s)
 			continue
+		}
+		if c.unnamed { // the last leader may have left because of HBase, before the watch has told this candidate
+			if _, err := detect.Check(ctx, c.Client, c.Parent); err != nil {
+				return nil, err
+			}
 		}
 		t := newTerm(c, s)
 		t.fence, err = c.fence(ctx, t)
@@ -173,7 +179,7 @@ func (c *candidacy) mine(s zkclient.Observation) bool {
 }
 
 // copied reports whether a master znode is the persistent copy that HBase keeps in the quorum of
-// hbase.client.zookeeper.quorum (ClientZKSyncer). Package stayout finds no splitWAL there.
+// hbase.client.zookeeper.quorum (ClientZKSyncer). Package detect finds no splitWAL there.
 func copied(s zkclient.Observation) bool {
 	return s.Stat != nil && s.Stat.EphemeralOwner == 0 && leaderOf(s.Data, s.Stat).Err == nil
 }

@@ -39,6 +39,7 @@ func withTwoServers(t *testing.T, test func(*twoServers)) {
 func (q *twoServers) lookUp() session.Session {
 	q.Helper()
 	s, _ := q.here.open(minTimeout)
+	pass(time.Millisecond) // the client reads
 	if !q.here.EndShort(q.Context(), s) {
 		q.Fatal("got a session that is not short; want one that is")
 	}
