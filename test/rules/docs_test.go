@@ -58,7 +58,7 @@ var mention = regexp.MustCompile(`\b(docs/[\w/-]+\.md)(?:#([a-zA-Z-][\w-]*))?`)
 // TestMentionedPagesExist checks the pages and headings to which code, alerts and manifests send their readers.
 func TestMentionedPagesExist(t *testing.T) {
 	// Test data is left out, because it includes what earlier releases have written.
-	skipped := []string{".git", ".reports", "bin", "testdata"}
+	skipped := []string{".git", ".reports", "bin", "node_modules", "testdata"}
 	kinds := []string{"", ".go", ".yaml", ".yml", ".json", ".service", ".env", ".html", ".js", ".sh"}
 	anchors := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {

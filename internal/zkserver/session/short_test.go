@@ -69,7 +69,8 @@ func TestClosedShortSessionIsNotResumed(t *testing.T) {
 		q.delay.Store(int64(45 * time.Millisecond))
 		for name, at := range map[string]*shim{"its own server": q.here, "another server": q.there} {
 			s := q.lookUp()
-			if _, err := at.Resume(q.Context(), s.ID, s.Password[:], s.Timeout, ""); !errors.Is(err, session.ErrExpired) {
+			_, err := at.Resume(q.Context(), s.ID, s.Password[:], s.Timeout, "")
+			if !errors.Is(err, session.ErrExpired) {
 				q.Errorf("%s: got %v; want %v", name, err, session.ErrExpired)
 			}
 		}
