@@ -23,11 +23,11 @@ func TestUnproved(t *testing.T) {
 	} {
 		f := Explain(&locate.MetaError{Server: live, Err: err})
 		if f.Kind != MetaFailed || !strings.Contains(f.Check, want) {
-			t.Errorf("%v: %+v", err, f)
+			t.Errorf("hbase:meta fails with %q: got %+v, want MetaFailed and the advice %q", err, f, want)
 		}
 		f = Explain(&catalog.MasterError{Server: live, Err: err})
 		if f.Kind != MasterFailed || !strings.Contains(f.Check, want) {
-			t.Errorf("%v: %+v", err, f)
+			t.Errorf("the master fails with %q: got %+v, want MasterFailed and the advice %q", err, f, want)
 		}
 	}
 }
