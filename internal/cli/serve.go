@@ -84,7 +84,7 @@ does nothing: the server reads renewed certificates and keytabs by itself.`,
 
 // run reads the configuration, and then prints it, checks it, or serves.
 func (s *serveFlags) run(cmd *cobra.Command) error {
-	sources := config.Sources{File: s.file, ZooCfg: s.zooCfg, Getenv: input.LookupEnv}
+	sources := config.Sources{File: s.file, ZooCfg: s.zooCfg, Getenv: lookupKnown}
 	found, err := sources.Fill(cmd.Flags())
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -24,15 +25,29 @@ var besideFlags = []string{
 // ofService are the variables by which Kubernetes tells every pod of a service called hquorum.
 var ofService = regexp.MustCompile(`^\w+_(SERVICE_(HOST|PORT)\w*=|PORT_\d+_\w+=|PORT=\w+://)`)
 
+// knownVariables returns the names of all variables that hquorum reads or sets.
+var knownVariables = sync.OnceValue(func() []string {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	new(config.Options).Register(flags)
+	new(joinFlags).register(flags) // includes the credentials for --zk
+	known := slices.Clone(besideFlags)
+	flags.VisitAll(func(f *pflag.Flag) { known = append(known, input.EnvName(f.Name)) })
+	return known
+})
+
+// lookupKnown looks up a variable, unless misspelt reports it as ignored. Flags that are not settings, such as
+// --config and --check, have no variable.
+func lookupKnown(name string) (string, bool) {
+	if !slices.Contains(knownVariables(), name) {
+		return "", false
+	}
+	return input.LookupEnv(name)
+}
+
 // misspelt says which variables of an environment look as if hquorum should heed them, and
 // do nothing.
 func misspelt(environment []string) (warnings []string) {
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	new(config.Options).Register(flags)
-	new(Credentials).Register(flags)
-	known := slices.Clone(besideFlags)
-	flags.VisitAll(func(f *pflag.Flag) { known = append(known, input.EnvName(f.Name)) })
-
+	known := knownVariables()
 	for _, variable := range environment {
 		variable, marked := strings.CutPrefix(variable, "\ufeff")
 		name, value, _ := strings.Cut(variable, "=")

@@ -54,3 +54,25 @@ func TestVariablesAreKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestServeIgnoresTheVariablesThatItCallsIgnored(t *testing.T) {
+	t.Setenv("HQUORUM_CONFIG", installedService.File) // would pass for the service, without its settings
+	t.Setenv("HQUORUM_CHECK", "true")
+	t.Setenv("HQUORUM_TICK_TIME", "3s")
+	cmd := serveCommand()
+	var output strings.Builder
+	cmd.SetOut(&output)
+	cmd.SetErr(&output)
+	cmd.SetArgs([]string{"--print-config"})
+	if err := cmd.Execute(); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{"config": false, "check": false, "tick-time": true} {
+		if got := cmd.Flags().Changed(name); got != want {
+			t.Errorf("the environment has set --%s: %v, want %v", name, got, want)
+		}
+	}
+	if want := "HQUORUM_CONFIG is not an hquorum variable"; !strings.Contains(output.String(), want) {
+		t.Errorf("the output lacks %q:\n%s", want, &output)
+	}
+}
