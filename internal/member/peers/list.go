@@ -185,6 +185,9 @@ func (r List) Find(m Machine, name string, listen ...string) (Entry, error) {
 		}
 		return found[0], nil
 	}
+	if name != "" {
+		return Entry{}, fmt.Errorf("no member is called %q: give --name one of those on this machine (%s)", name, found)
+	}
 	return Entry{}, fmt.Errorf("several members are on this machine (%s): use --name to say which one this is", found)
 }
 

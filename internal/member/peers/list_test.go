@@ -61,6 +61,7 @@ func TestFindPicksTheEntryOfThisMachine(t *testing.T) {
 		{"by where it listens", "127.0.0.1,127.0.0.2", "x", "", "127.0.0.2:", "127.0.0.2 127.0.0.2:2380"},
 		{"a namesake in another domain", "zk1,db.other", "db", "", "", "none of zk1, db is this machine"},
 		{"several", "127.0.0.1:1,127.0.0.1:2", "x", "", "", "use --name to say"},
+		{"several, and a wrong --name", "a=127.0.0.1:1,b=127.0.0.1:2", "x", "c", "", `no member is called "c"`},
 	} {
 		r, err := ParseList(strings.Split(c.list, ","))
 		if err != nil {
