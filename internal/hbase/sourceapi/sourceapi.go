@@ -178,3 +178,11 @@ func (f RegionFilter) Select(r *hbasemodel.Reports) (rows []*hbasemodel.RegionLo
 	}
 	return rows
 }
+
+// BusiestFirst orders regions by their requests, the busiest first, and then by their names.
+func BusiestFirst(a, b *hbasemodel.RegionLoad) int {
+	if byRequests := cmp.Compare(b.Rates.Total(), a.Rates.Total()); byRequests != 0 {
+		return byRequests
+	}
+	return cmp.Or(cmp.Compare(a.Table, b.Table), cmp.Compare(a.Encoded, b.Encoded))
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/hquorum/hquorum/hbasemodel"
 	"github.com/hquorum/hquorum/hbaserpc"
 	"github.com/hquorum/hquorum/internal/hbase/pb"
+	"github.com/hquorum/hquorum/internal/hbase/sourceapi"
 )
 
 // This file computes the load of servers, tables and regions from the servers' reports. A server reports its own
@@ -50,7 +51,8 @@ func (d *digest) addLoads(reports []*pb.ClusterWork_Server, before digest) {
 			total.Bytes += region.Bytes
 			r.Tables[region.Table] = withRegion(r.Tables[region.Table], region)
 		}
-		if len(regions) > 0 && regions[0].Rates.Total() > 0 && (r.Busiest == nil || busier(regions[0], r.Busiest) < 0) {
+		if len(regions) > 0 && regions[0].Rates.Total() > 0 &&
+			(r.Busiest == nil || sourceapi.BusiestFirst(regions[0], r.Busiest) < 0) {
 			r.Busiest = regions[0]
 		}
 		d.servers[name], r.Servers[name], r.Regions[name] = s, total, regions
@@ -85,7 +87,9 @@ func nextLoad(server string, report *pb.ClusterWork_Load, before *serverLoad, no
 		}
 		s.regions = append(s.regions, r)
 	}
-	slices.SortFunc(s.regions, func(a, b *regionCounters) int { return busier(&a.RegionLoad, &b.RegionLoad) })
+	slices.SortFunc(s.regions, func(a, b *regionCounters) int {
+		return sourceapi.BusiestFirst(&a.RegionLoad, &b.RegionLoad)
+	})
 	return s
 }
 
@@ -113,14 +117,6 @@ func withRegion(table hbasemodel.Load, r *regionCounters) hbasemodel.Load {
 		*table.Requests = tenths(*table.Requests + r.Rates.Total())
 	}
 	return table
-}
-
-// busier orders regions by their requests, the busiest first, and then by their names.
-func busier(a, b *hbasemodel.RegionLoad) int {
-	if byRequests := cmp.Compare(b.Rates.Total(), a.Rates.Total()); byRequests != 0 {
-		return byRequests
-	}
-	return cmp.Or(cmp.Compare(a.Table, b.Table), cmp.Compare(a.Encoded, b.Encoded))
 }
 
 func tenths(x float64) float64 { return math.Round(x*10) / 10 }

@@ -222,7 +222,7 @@ func (v *pageView) Spread() (spread, error) {
 		}
 		byServer[r.Server] = one
 		s.MostRegions, s.MostRequests = max(s.MostRegions, one.Regions), max(s.MostRequests, one.KnownRequests())
-		if r.Rates.Total() > 0 && (s.Busiest == nil || busier(r, s.Busiest)) {
+		if r.Rates.Total() > 0 && (s.Busiest == nil || sourceapi.BusiestFirst(r, s.Busiest) < 0) {
 			s.Busiest = r
 		}
 	}
@@ -239,10 +239,6 @@ const sharesPerPage = 10
 
 // KnownRequests returns the requests per second, or 0.
 func (s share) KnownRequests() float64 { return *cmp.Or(s.Requests, new(0.0)) }
-
-func busier(a, b *hbasemodel.RegionLoad) bool {
-	return cmp.Or(cmp.Compare(b.Rates.Total(), a.Rates.Total()), cmp.Compare(a.Encoded, b.Encoded)) < 0
-}
 
 // binary writes bytes as HBase's tools do.
 func binary(b payload.Bytes) string {
