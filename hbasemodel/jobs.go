@@ -34,8 +34,9 @@ const jobRank = 2
 
 // markJob sets the field Job in events about c, and returns them.
 func (c *cluster) markJob(events []Event) []Event {
+	job := len(events) > 0 && c.isJob()
 	for i := range events {
-		events[i].Job = c.isJob()
+		events[i].Job = job
 	}
 	return events
 }

@@ -63,9 +63,13 @@ func run(ctx context.Context, servers []string, printf func(string, ...any)) err
 			}
 		}
 		for _, c := range hbasemodel.WithoutJobs(l.Model().Clusters()) {
-			if now, err := l.Model().Snapshot(c.Parent); err == nil && describe(now) != shown[c.Parent] {
-				shown[c.Parent] = describe(now)
-				printf("%s: %s", c.Parent, shown[c.Parent])
+			now, err := l.Model().Snapshot(c.Parent)
+			if err != nil { // the cluster has just been removed
+				continue
+			}
+			if text := describe(now); text != shown[c.Parent] {
+				shown[c.Parent] = text
+				printf("%s: %s", c.Parent, text)
 			}
 		}
 	}
