@@ -257,6 +257,8 @@ func TestBadValues(t *testing.T) {
 		{name: "env", env: map[string]string{"HQUORUM_TICK_TIME": "soon"}, want: `HQUORUM_TICK_TIME: "soon" is neither`},
 		{name: "yaml value", yaml: "tick-time: soon", want: `h.yaml:1: tick-time: "soon" is neither`},
 		{name: "yaml name", yaml: "lisen: :1", want: `unknown option "lisen"`},
+		{name: "yaml names a zoo.cfg", yaml: "zoo-cfg: zoo.cfg", want: "h.yaml:1: zoo-cfg has no effect in this file"},
+		{name: "yaml names another file", yaml: "config: other.yaml", want: "--config FILE --print-config"},
 		{name: "second yaml document", yaml: "---\nprefix: /a/\n---\nguard: true\n", want: ":4: a second document begins"},
 		{name: "yaml twice", yaml: "prefix: /a/\nprefix: /b/", want: "prefix is set twice"},
 		{name: "yaml shape", yaml: "- a", want: "a mapping of options"},

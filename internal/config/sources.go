@@ -70,6 +70,10 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 			warnings = append(warnings, s.File+emptyFileWarning)
 		}
 		for _, v := range values {
+			if v.name == "config" || v.name == "zoo-cfg" { // the sources are chosen before any is read
+				return Found{}, fmt.Errorf("%s: %s has no effect in this file: remove the line, and copy the settings "+
+					"that `hquorum serve --%[2]s FILE --print-config` prints", v.origin, v.name)
+			}
 			if _, known := open[v.name]; !known {
 				return Found{}, fmt.Errorf("%s: unknown option %q; `hquorum serve --help` lists them", v.origin, v.name)
 			}
