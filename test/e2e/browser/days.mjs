@@ -44,8 +44,8 @@ await check('the changes of a znode are in the order in which they happened', as
   await page.goto(PAGE + 'znodes?path=/config&at=2025-10-26T12:00:00Z');
   const got = await page.locator('#changes li').allInnerTexts();
   equal(got.join('|').replace(/\s+/g, ' '),
-    '02:10:00 Data set by summer,16000,1 data: summer time → winter time|' +
-    '02:20:00 Data set by summer,16000,1 data: first → summer time', 'the changes');
+    '02:10:00 Data set by summer:16000 data: summer time → winter time|' +
+    '02:20:00 Data set by summer:16000 data: first → summer time', 'the changes');
 });
 
 await check('the axis of a week has each midnight', async () => {
