@@ -77,8 +77,13 @@ func TestDoctorWithGrants(t *testing.T) {
 		return []string{command, "--zk", members[0].Addr(), "--cluster", "/hbase", "--keytab", keytab,
 			"--hbase-counters"}
 	}
+	healthyWithout := func(keytab string, unchecked ...string) {
+		t.Helper()
+		peer.Prints(t, time.Minute, binary, direct("doctor", keytab), append(unchecked, "Not checked in /hbase")...)
+		peer.Prints(t, time.Minute, binary, direct("status", keytab), "HEALTHY")
+	}
 	const noProcedures = "needs admin rights"
-	peer.Prints(t, time.Minute, binary, direct("status", keytab(t, k, "ann", "ann")), "HEALTHY", "status 403")
+	healthyWithout(keytab(t, k, "ann", "ann"), "status 403")
 	peer.Prints(t, 0, binary, direct("doctor", ops), noProcedures)
 	peer.Prints(t, 0, binary, append(direct("locate", ops), "t", "row"), "status up")
 
@@ -90,14 +95,14 @@ func TestDoctorWithGrants(t *testing.T) {
 		t.Fatalf("got the files %q and %v; want one", files, err)
 	}
 	must(os.Truncate(files[0], 0))
-	peer.Prints(t, time.Minute, binary, direct("status", ops), "HEALTHY", "AccessDeniedException")
+	healthyWithout(ops, "AccessDeniedException")
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "R"))
 	peer.Prints(t, time.Minute, binary, direct("doctor", ops), "Reads of table broken fail", noProcedures)
 
 	// Only a descriptor shows that a coprocessor belongs to one table.
 	must(driver.Do(ctx, nil, "run", "Grants", "hook"))
-	peer.Prints(t, time.Minute, binary, direct("status", ops), "HEALTHY", "table broken and", "coprocessor Grants")
+	healthyWithout(ops, "table broken and", "coprocessor Grants")
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "RA"))
 	peer.Prints(t, time.Minute, binary, append(direct("schema", ops), "t"), "ENABLED")

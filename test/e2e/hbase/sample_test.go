@@ -84,7 +84,8 @@ func (w *watchedCluster) acceptsDenials() {
 	const unchecked = "failing reads of table private and 2 more: hquorum's own read got AccessDeniedException"
 	w.must(w.await(2*spare, "three spared tables", func(context.Context) (bool, error) {
 		time.Sleep(2 * time.Second)
-		if got := strings.Join(strings.Fields(w.ask(w.views()[1], "status")), " "); !hasAll(got, "HEALTHY", unchecked) {
+		got := w.ask(w.views()[1], "status") + w.ask(w.views()[1], "doctor")
+		if !hasAll(strings.Join(strings.Fields(got), " "), "HEALTHY", unchecked) {
 			return false, fmt.Errorf("got %s", got)
 		}
 		return true, nil
