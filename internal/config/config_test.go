@@ -258,7 +258,7 @@ func TestBadValues(t *testing.T) {
 		{name: "yaml value", yaml: "tick-time: soon", want: `h.yaml:1: tick-time: "soon" is neither`},
 		{name: "yaml name", yaml: "lisen: :1", want: `unknown option "lisen"`},
 		{name: "yaml names a zoo.cfg", yaml: "zoo-cfg: zoo.cfg", want: "h.yaml:1: zoo-cfg has no effect in this file"},
-		{name: "yaml names another file", yaml: "config: other.yaml", want: "--config FILE --print-config"},
+		{name: "yaml names another file", yaml: "config: other.yaml", want: "config has no effect in this file"},
 		{name: "second yaml document", yaml: "---\nprefix: /a/\n---\nguard: true\n", want: ":4: a second document begins"},
 		{name: "yaml twice", yaml: "prefix: /a/\nprefix: /b/", want: "prefix is set twice"},
 		{name: "yaml shape", yaml: "- a", want: "a mapping of options"},

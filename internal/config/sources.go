@@ -71,8 +71,8 @@ func (s Sources) Fill(set *pflag.FlagSet) (Found, error) {
 		}
 		for _, v := range values {
 			if v.name == "config" || v.name == "zoo-cfg" { // the sources are chosen before any is read
-				return Found{}, fmt.Errorf("%s: %s has no effect in this file: remove the line, and copy the settings "+
-					"that `hquorum serve --%[2]s FILE --print-config` prints", v.origin, v.name)
+				return Found{}, fmt.Errorf("%s: %s has no effect in this file: replace the line with the settings "+
+					"themselves; `hquorum serve --zoo-cfg FILE --print-config` converts a zoo.cfg", v.origin, v.name)
 			}
 			if _, known := open[v.name]; !known {
 				return Found{}, fmt.Errorf("%s: unknown option %q; `hquorum serve --help` lists them", v.origin, v.name)
