@@ -3,7 +3,6 @@ package hbase
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -82,14 +81,9 @@ func (w *watchedCluster) fillsNoCache() {
 
 func (w *watchedCluster) acceptsDenials() {
 	const unchecked = "failing reads of table private and 2 more: hquorum's own read got AccessDeniedException"
-	w.must(w.await(2*spare, "three spared tables", func(context.Context) (bool, error) {
-		time.Sleep(2 * time.Second)
-		got := w.ask(w.views()[1], "status") + w.ask(w.views()[1], "doctor")
-		if !hasAll(strings.Join(strings.Fields(got), " "), "HEALTHY", unchecked) {
-			return false, fmt.Errorf("got %s", got)
-		}
-		return true, nil
-	}))
+	binary, view := w.members[0].Binary(), w.views()[1]
+	peer.Prints(w.t, 2*spare, binary, append([]string{"doctor"}, view...), unchecked)
+	peer.Prints(w.t, 0, binary, append([]string{"status"}, view...), "HEALTHY")
 }
 
 // staysQuietAboutReads splits, moves, disables and restarts, with time for the doctor's reads in between.
