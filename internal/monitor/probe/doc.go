@@ -23,8 +23,8 @@
 //   - a server is inspected at most once in 10 s, and a cluster gets at most two inspections a second;
 //   - every call has a deadline, and the number of concurrent visits is bounded;
 //   - it connects only where dialer.AllowedAddresses allows it, and logs in only where hbaseclient.Trust does;
-//   - after a server has refused a login, it does not try again for an hour. If that server is the master, it does not
-//     log in to the region servers at all.
+//   - after a server has refused a login, it does not try again for an hour, unless a new ticket may help. If that
+//     server is the master, it does not log in to the region servers at all.
 //
 // Once visits the servers for a command that a user has run. Like any client of HBase, it connects to the names in the
 // znodes.

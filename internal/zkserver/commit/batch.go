@@ -140,7 +140,7 @@ func (c *Committer) firstOfTerm(last znode.Zxid) znode.Zxid {
 }
 
 // reservedOps is the number of ops in a transaction that are not available for the keys of active masters and region
-// servers (tree.Batch.Offices).
+// servers (tree.Batch.Registrations).
 const reservedOps = replica.MinCheckpointOps + 10
 
 // fullRecordBytes is the size at which a record takes no more writes, so that even a slow store answers regularly.

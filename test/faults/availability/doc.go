@@ -14,5 +14,5 @@
 //
 //	make test-all SUITE=bad-member TEST=TestTroubles/members/flapping
 //	make bench NAME=availability CASES=members/offline/all/30s
-//	go -C test test ./faults/availability -v -run TestRobust -rounds 3 -seed 7
+//	TEST_SUITE=robust go -C test test ./faults/availability -v -run TestRobust -rounds 3 -seed 7
 package availability
