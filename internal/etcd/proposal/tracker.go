@@ -24,8 +24,8 @@ const externalGrace = 500 * time.Millisecond
 
 // Tracker cancels the proposals that were lost with a leader.
 //
-// A member forwards proposals to the leader, and is not notified when the leader dies. etcd lets them wait for 7 to 11 s,
-// depending on its settings, which also stalls the one batch that a server has in flight. But once the next leader's
+// A member forwards proposals to the leader, and is not notified when the leader dies. Depending on its settings, etcd
+// lets them wait for 7 to 11 s, which also stalls the one batch that a server has in flight. But once the next leader's
 // first entry is applied, every surviving entry of earlier terms has been applied too. So a proposal that has no
 // response by then is lost, or was only just made. Either way, its outcome is unknown.
 type Tracker struct {

@@ -51,7 +51,8 @@ func TestFlips(t *testing.T) {
 			}
 			t.Logf("outcomes: %v", outcomes)
 			if t.Failed() {
-				t.Logf("to repeat it: go -C test test ./faults/disks -run TestFlips -flips %d -seed %d", *flips, *seed)
+				t.Logf("to repeat it: TEST_SUITE=flips go -C test test ./faults/disks -flips %d -seed %d",
+					*flips, *seed)
 			}
 		})
 	}

@@ -3,5 +3,5 @@
 //
 // Consecutive seeds go through all faults. The seed also chooses the victims and the moments.
 //
-//	go -C test test ./faults/machines -v -timeout 0 -for 1h -seed 7
+//	TEST_SUITE=robust go -C test test ./faults/machines -v -timeout 0 -for 1h -seed 7
 package machines
