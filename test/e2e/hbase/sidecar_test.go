@@ -70,8 +70,9 @@ func startSidecar(t *testing.T, m *lab.Machine) *peer.Process {
 	return sidecar
 }
 
-// TestSidecarRestartIsNoCrash restarts the sidecar of one region server, which must live on. Then it kills another one,
-// whose firewall drops packets to all low ports. That crash must be known at once.
+// TestSidecarRestartIsNoCrash restarts the sidecar of one region server, which must live on. Another one has a firewall
+// that drops packets to all low ports. After the test has opened port 4 as the doctor advises, that server's crash must
+// be known at once.
 func TestSidecarRestartIsNoCrash(t *testing.T) {
 	suite.In(t, suite.HBase)
 	network := lab.For(t)
@@ -91,6 +92,15 @@ func TestSidecarRestartIsNoCrash(t *testing.T) {
 	})
 	w.run(createTable)
 	w.run(putGetScan)
+	w.must(w.await(spare, "the advice for the firewall", func(context.Context) (bool, error) {
+		time.Sleep(time.Second)
+		output := strings.Join(strings.Fields(w.ask(w.views()[0], "doctor")), " ")
+		if !hasAll(output, walled.IP+" does not refuse connections at the unused port 4") {
+			return false, fmt.Errorf("got %s", output)
+		}
+		return true, nil
+	}))
+	w.must(walled.Filter("tcp dport < 1024 tcp dport != 4 drop", ""))
 	w.expectProxy(meshed, walled)
 
 	client := peer.Client(t, w.quorum.Addr(), usualTimeout)
