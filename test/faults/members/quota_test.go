@@ -61,7 +61,7 @@ func TestRaisingAFullQuota(t *testing.T) {
 			}
 			return nil
 		})
-		if m.Said("reached its quota") {
+		if m.Said("reached its quota of 256 MiB") { // its findings quote the others, whose quota is still the old one
 			t.Errorf("%s claims to have reached the new quota:\n%s", m.Name, m.LogTail(30))
 		}
 	}

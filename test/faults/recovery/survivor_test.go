@@ -119,7 +119,7 @@ func TestStaleHungMember(t *testing.T) {
 		disk, end := d.moveToDisk(hung)
 		defer end()
 		d.stall(disk)
-		d.awaitOutput(survivor, "doctor", "Member "+hung.Option("--name")+" serves no clients")
+		d.awaitOutput(survivor, "doctor", hung.Option("--name")+" serves no clients")
 		d.each(stop, survivor)
 		d.each(start, survivor)
 		d.work()
