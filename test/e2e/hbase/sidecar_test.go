@@ -94,7 +94,7 @@ func TestSidecarRestartIsNoCrash(t *testing.T) {
 	w.run(putGetScan)
 	w.must(w.await(spare, "the advice for the firewall", func(context.Context) (bool, error) {
 		time.Sleep(time.Second)
-		output := strings.Join(strings.Fields(w.ask(w.views()[0], "doctor")), " ")
+		output := w.openFindings(w.views()[0])
 		if !hasAll(output, walled.IP+" does not refuse connections at the unused port 4") {
 			return false, fmt.Errorf("got %s", output)
 		}
@@ -132,13 +132,20 @@ func TestSidecarRestartIsNoCrash(t *testing.T) {
 	w.log("the crash was known after %v", time.Since(killed))
 }
 
+// openFindings returns the doctor's output on one line, without the findings that are resolved.
+func (w *watchedCluster) openFindings(view []string) string {
+	w.t.Helper()
+	open, _, _ := strings.Cut(w.ask(view, "doctor"), "Resolved")
+	return strings.Join(strings.Fields(open), " ")
+}
+
 // expectProxy waits until each member's doctor reports a proxy in front of meshed, and nothing about direct.
 func (w *watchedCluster) expectProxy(meshed, direct *lab.Machine) {
 	w.t.Helper()
 	for _, view := range w.views()[:len(w.members)] {
 		w.must(w.await(spare, "R9", func(context.Context) (bool, error) {
 			time.Sleep(time.Second)
-			output := strings.Join(strings.Fields(w.ask(view, "doctor")), " ")
+			output := w.openFindings(view)
 			if !hasAll(output, "R9", "a proxy accepts connections to "+meshed.IP+" ") ||
 				strings.Contains(output, "A crash of "+direct.IP+":") {
 				return false, fmt.Errorf("got %s", output)
