@@ -92,14 +92,9 @@ func TestSidecarRestartIsNoCrash(t *testing.T) {
 	})
 	w.run(createTable)
 	w.run(putGetScan)
-	w.must(w.await(spare, "the advice for the firewall", func(context.Context) (bool, error) {
-		time.Sleep(time.Second)
-		output := w.openFindings(w.views()[0])
-		if !hasAll(output, walled.IP+" does not refuse connections at the unused port 4") {
-			return false, fmt.Errorf("got %s", output)
-		}
-		return true, nil
-	}))
+	w.awaitDoctor(w.views()[0], "the advice for the firewall", func(output string) bool {
+		return strings.Contains(output, walled.IP+" does not refuse connections at the unused port 4")
+	})
 	w.must(walled.Filter("tcp dport < 1024 tcp dport != 4 drop", ""))
 	w.expectProxy(meshed, walled)
 
@@ -132,25 +127,26 @@ func TestSidecarRestartIsNoCrash(t *testing.T) {
 	w.log("the crash was known after %v", time.Since(killed))
 }
 
-// openFindings returns the doctor's output on one line, without the findings that are resolved.
-func (w *watchedCluster) openFindings(view []string) string {
+// awaitDoctor waits until the doctor's open findings, on one line, are as wanted. Unlike awaitFinding, it sees notices.
+func (w *watchedCluster) awaitDoctor(view []string, what string, wanted func(output string) bool) {
 	w.t.Helper()
-	open, _, _ := strings.Cut(w.ask(view, "doctor"), "Resolved")
-	return strings.Join(strings.Fields(open), " ")
+	w.must(w.await(spare, what, func(context.Context) (bool, error) {
+		time.Sleep(time.Second)
+		open, _, _ := strings.Cut(w.ask(view, "doctor"), "Resolved")
+		if output := strings.Join(strings.Fields(open), " "); !wanted(output) {
+			return false, fmt.Errorf("got %s", output)
+		}
+		return true, nil
+	}))
 }
 
 // expectProxy waits until each member's doctor reports a proxy in front of meshed, and nothing about direct.
 func (w *watchedCluster) expectProxy(meshed, direct *lab.Machine) {
 	w.t.Helper()
 	for _, view := range w.views()[:len(w.members)] {
-		w.must(w.await(spare, "R9", func(context.Context) (bool, error) {
-			time.Sleep(time.Second)
-			output := w.openFindings(view)
-			if !hasAll(output, "R9", "a proxy accepts connections to "+meshed.IP+" ") ||
-				strings.Contains(output, "A crash of "+direct.IP+":") {
-				return false, fmt.Errorf("got %s", output)
-			}
-			return true, nil
-		}))
+		w.awaitDoctor(view, "R9", func(output string) bool {
+			return hasAll(output, "R9", "a proxy accepts connections to "+meshed.IP+" ") &&
+				!strings.Contains(output, "A crash of "+direct.IP+":")
+		})
 	}
 }
