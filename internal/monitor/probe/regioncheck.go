@@ -83,7 +83,8 @@ func (p *Prober) regionReading(c *cluster) reading {
 	}
 	// A master lists region servers only after it has loaded its procedures, and scheduled those for dead servers.
 	master := c.master
-	ask := len(c.regionCheck.suspects) > 0 && c.masterAnswers() && master.Procedures != nil && c.masterKnows != nil
+	doubtful := len(c.regionCheck.suspects) > 0 || len(c.regionCheck.changing) > 0
+	ask := doubtful && c.masterAnswers() && master.Procedures != nil && c.masterKnows != nil
 	return func(ctx context.Context) func() {
 		var work *workload
 		if ask {
@@ -146,7 +147,7 @@ func (c *cluster) recordRegionScan(r *regionScan, work *workload) {
 		r.suspects[key] = now
 		s.needsRecheck = s.needsRecheck || s.lastStartAt.Sub(now.since) < 2*visitInterval
 	}
-	stuckTable := s.trackChanges(r)
+	stuckTable := s.trackChanges(r, work)
 	result.Unconfirmed = cmp.Or(s.describeGap(r, stuckTable), result.Unconfirmed)
 	s.allServed = r.unreadReason == "" && stuckTable == "" && len(confirmed) == 0
 	slices.SortFunc(confirmed, func(a, b regionKey) int {
@@ -166,8 +167,9 @@ func (c *cluster) recordRegionScan(r *regionScan, work *workload) {
 	s.result, s.suspects, s.unreadReason, c.changed = result, r.suspects, r.unreadReason, true
 }
 
-// trackChanges updates s.changing. It returns a table whose change is not known to be recent, or "".
-func (s *regionCheck) trackChanges(r *regionScan) (stuck string) {
+// trackChanges updates s.changing. It returns a table whose change is not known to be recent, or that the master has
+// abandoned, or "".
+func (s *regionCheck) trackChanges(r *regionScan, work *workload) (stuck string) {
 	if r.unreadReason != "" {
 		return ""
 	}
@@ -178,7 +180,8 @@ func (s *regionCheck) trackChanges(r *regionScan) (stuck string) {
 			since = s.lastStartAt
 		}
 		changing[table], s.needsRecheck = since, s.needsRecheck || !known
-		if s.lastStartAt.Sub(since) >= maxTableChange {
+		abandoned := known && work.abandons(regionKey{table: table}, suspectRegion{})
+		if abandoned || s.lastStartAt.Sub(since) >= maxTableChange {
 			stuck = max(stuck, table)
 		}
 	}

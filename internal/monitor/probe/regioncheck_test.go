@@ -23,21 +23,31 @@ func wireName(s payload.ServerName) *pb.ServerName {
 	return &pb.ServerName{HostName: &s.Host, Port: new(uint32(s.Port)), StartCode: new(uint64(s.StartCode))}
 }
 
+// listed returns a procedure that has just been submitted. Its state message has a single field.
+func listed(id uint64, parent *uint64, class, data string, field byte, value []byte) *pb.ListedProcedure {
+	return &pb.ListedProcedure{
+		ProcId: &id, ParentId: parent, ClassName: new("org." + class), State: new(int32(3)),
+		SubmittedTime: new(uint64(time.Now().UnixMilli())),
+		StateMessage: []*pb.ProcedureData{
+			{TypeUrl: new("hbase.pb." + data), Value: protowire.AppendBytes([]byte{field<<3 | 2}, value)},
+		},
+	}
+}
+
 // recovery returns the procedures of a master that has just begun to split a WAL of the dead server.
 func recovery() []*pb.ListedProcedure {
-	listed := func(id uint64, parent *uint64, class, data string, field1 []byte) *pb.ListedProcedure {
-		return &pb.ListedProcedure{
-			ProcId: &id, ParentId: parent, ClassName: new("org." + class), State: new(int32(3)),
-			SubmittedTime: new(uint64(time.Now().UnixMilli())),
-			StateMessage: []*pb.ProcedureData{
-				{TypeUrl: new("hbase.pb." + data), Value: protowire.AppendBytes([]byte{1<<3 | 2}, field1)},
-			},
-		}
-	}
 	return []*pb.ListedProcedure{
-		listed(1, nil, "ServerCrashProcedure", "ServerCrashStateData", protoMessage{wireName(dead)}.Append(nil)),
-		listed(2, new(uint64(1)), "SplitWALProcedure", "SplitWALData", []byte("/WALs/gone/w.1")),
+		listed(1, nil, "ServerCrashProcedure", "ServerCrashStateData", 1, protoMessage{wireName(dead)}.Append(nil)),
+		listed(2, new(uint64(1)), "SplitWALProcedure", "SplitWALData", 1, []byte("/WALs/gone/w.1")),
 	}
+}
+
+// changeTable makes the master begin to enable or disable a table, and end its other procedures.
+func (w *world) changeTable(table string, state payload.TableState) {
+	verb := map[payload.TableState]string{payload.TableEnabling: "Enable", payload.TableDisabling: "Disable"}[state]
+	name := protoMessage{&pb.TableName{Namespace: []byte("default"), Qualifier: []byte(table)}}.Append(nil)
+	w.states = map[string]payload.TableState{table: state}
+	w.work.Procedure = []*pb.ListedProcedure{listed(1, nil, verb+"TableProcedure", verb+"TableStateData", 2, name)}
 }
 
 // openOrders gives the cluster one table with three open regions.
@@ -116,8 +126,12 @@ func TestMissingEvidence(t *testing.T) {
 			w.staysQuiet(0, 3*time.Minute)
 		},
 		"fully checked (table orders is being enabled": func(w *world, _ func()) {
-			w.set(func() { w.states = map[string]payload.TableState{"orders": payload.TableEnabling} })
+			w.set(func() { w.changeTable("orders", payload.TableEnabling) })
 			time.Sleep(maxTableChange + 2*visitInterval)
+		},
+		"fully checked (table abandoned is being enabled": func(w *world, _ func()) {
+			w.set(func() { w.states = map[string]payload.TableState{"abandoned": payload.TableDisabling} })
+			time.Sleep(visitInterval + recheckDelay + tickInterval)
 		},
 		"fully checked (the active master has not answered": func(w *world, _ func()) {
 			w.quorum.Delete("/hbase/master")
@@ -146,7 +160,7 @@ func TestChangeOfOneTableLeavesTheClusterHealthy(t *testing.T) {
 			w.set(w.openOrders)
 			time.Sleep(time.Minute)
 			for n := range 5 { // one table after the other, for longer than one of them may take
-				w.set(func() { w.states = map[string]payload.TableState{fmt.Sprint("new", n): state} })
+				w.set(func() { w.changeTable(fmt.Sprint("new", n), state) })
 				for range 8 {
 					time.Sleep(5 * time.Second)
 					w.expectVerdict(allWell)
