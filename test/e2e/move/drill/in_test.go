@@ -101,9 +101,18 @@ func (d *drill) endFault(t fault, move screen) {
 	}
 	d.heal(t)
 	const obstacle = "stop the program that uses the address"
-	poll.Until(d, limit, "the move to end", func() bool { return move.contains(obstacle) || !move.Alive() })
-	if move.contains(obstacle) {
+	const restarted = "stop it in its turn"
+	poll.Until(d, limit, "the move to end", func() bool {
+		return move.contains(obstacle) || move.contains(restarted) || !move.Alive()
+	})
+	if !move.contains(obstacle) {
+		_ = move.Wait(5 * time.Second) // it may fail by itself
+	}
+	switch {
+	case move.contains(obstacle):
 		d.stop(zookeeper, d.hosts...)
+	case move.Alive(): // it has outlasted the fault, and waits for the ZooKeepers to stop again
+		d.finish(d.begin(d.here, d.stopCommand(move)))
 	}
 }
 
