@@ -92,27 +92,26 @@ func (d *drill) stopCommand(move screen) string {
 // endFault heals a fault after the ZooKeeper servers have stopped. If the fault keeps hquorum from taking over, it
 // first starts them again, as another operator might.
 func (d *drill) endFault(t fault, move screen) {
+	restarted := false
 	if t.unit == hquorum && (slices.Contains(t.hosts, d.here) || len(t.hosts) > 1 && !d.external) {
 		_ = move.Wait(3 * time.Second) // it may hang
-		if !move.contains(takeoverText) {
+		if restarted = !move.contains(takeoverText); restarted {
 			d.start(zookeeper, d.hosts...)
 			d.check()
 		}
 	}
 	d.heal(t)
 	const obstacle = "stop the program that uses the address"
-	const restarted = "stop it in its turn"
-	poll.Until(d, limit, "the move to end", func() bool {
-		return move.contains(obstacle) || move.contains(restarted) || !move.Alive()
-	})
-	if !move.contains(obstacle) {
-		_ = move.Wait(5 * time.Second) // it may fail by itself
+	if restarted {
+		_ = move.Wait(10 * time.Second) // the fault usually ends it
+		if move.Alive() && !move.contains(obstacle) {
+			// It has outlasted the fault, and still waits for the ZooKeepers to stop.
+			d.finish(d.begin(d.here, d.stopCommand(move)))
+		}
 	}
-	switch {
-	case move.contains(obstacle):
+	poll.Until(d, limit, "the move to end", func() bool { return move.contains(obstacle) || !move.Alive() })
+	if move.contains(obstacle) {
 		d.stop(zookeeper, d.hosts...)
-	case move.Alive(): // it has outlasted the fault, and waits for the ZooKeepers to stop again
-		d.finish(d.begin(d.here, d.stopCommand(move)))
 	}
 }
 
