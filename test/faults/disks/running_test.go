@@ -298,7 +298,7 @@ func TestHungMemberStopsServing(t *testing.T) {
 	writeBalance(t, other) // opening a session is a write
 	poll.Until(t, waitLimit, "/readyz to say that it does not serve, and to name the disk", func() bool {
 		output := get(hung, "/readyz")
-		return strings.Contains(output, "serving only read-only") && strings.Contains(output, hung.DataDir()+" hangs")
+		return strings.Contains(output, "not serving: ") && strings.Contains(output, hung.DataDir()+" hangs")
 	})
 	wantBalance(t, other)
 }
