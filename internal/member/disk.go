@@ -88,11 +88,15 @@ func (f *fsyncMeter) begin(now time.Time) {
 func (f *fsyncMeter) end(now time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.samples = append(f.samples[max(len(f.samples)-flushSamples+1, 0):], now.Sub(f.began))
-	f.delays.Observe(now.Sub(f.began))
+	took := now.Sub(f.began)
+	f.samples = append(f.samples[max(len(f.samples)-flushSamples+1, 0):], took)
 	f.began, f.lastErr = time.Time{}, err
 	f.median = slices.Sorted(slices.Values(f.samples))[len(f.samples)/2]
 	f.slow = len(f.samples) == flushSamples && f.median >= timeouts.Slow || f.slow && f.median >= timeouts.Slow/2
+	if took >= timeouts.Slow/2 { // a few lucky flushes must not keep the clients on a slow disk
+		took = max(took, f.median)
+	}
+	f.delays.Observe(took)
 }
 
 func (f *fsyncMeter) state(now time.Time) DiskState {

@@ -3,6 +3,7 @@ package member
 import (
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -34,6 +35,38 @@ func TestFsyncMeterReportsSlowAndHungDisks(t *testing.T) {
 		if got != test.want {
 			t.Errorf("after %v and %v more: %q; want %q", test.flushes, test.pending, got, test.want)
 		}
+	}
+}
+
+func TestFairFlushesCountAsDelaysOnlyOnASlowDisk(t *testing.T) {
+	const fast, fair, slow = time.Millisecond, 200 * time.Millisecond, 400 * time.Millisecond
+	for name, c := range map[string]struct {
+		before []time.Duration
+		last   time.Duration
+		counts bool
+	}{
+		"a fair flush of a slow disk":  {[]time.Duration{fast, slow, slow, slow, slow}, fair, true},
+		"a fast flush of a slow disk":  {[]time.Duration{fast, slow, slow, slow, slow}, fast, false},
+		"a fair flush of a fair disk":  {[]time.Duration{fair, fair, fair, fair, fair}, fair, false},
+		"a fair flush after a hiccup":  {[]time.Duration{fair, fair, fair, slow, slow}, fair, false},
+		"a fair flush after fair ones": {[]time.Duration{slow, slow, slow, slow, slow, fair, fair}, fair, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFsyncMeter("/d")
+			flush := func(took time.Duration) time.Duration {
+				time.Sleep(flushInterval)
+				f.begin(time.Now().Add(-took))
+				f.end(time.Now(), nil)
+				return f.Delays()
+			}
+			var before time.Duration
+			for _, took := range c.before {
+				before = flush(took)
+			}
+			if after := flush(c.last); (after > before) != c.counts {
+				t.Errorf("%s takes the delays from %v to %v; want it to count: %t", name, before, after, c.counts)
+			}
+		})
 	}
 }
 
