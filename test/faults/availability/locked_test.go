@@ -4,6 +4,7 @@ package availability
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,8 +17,9 @@ import (
 )
 
 // TestLockedMemberDoesNotBlockTheOthers locks a follower's database permanently, and fills the other members' databases
-// until they must defragment. Each of them then has to wait for its turn and go through a leadership transfer. Finally
-// the test follows the doctor's advice.
+// until etcd raises an alarm. A member with an alarm then has to wait for its turn and go through a leadership
+// transfer. The other one may stay just below the quota, and need not defragment then. Finally the test follows the
+// doctor's advice.
 func TestLockedMemberDoesNotBlockTheOthers(t *testing.T) {
 	suite.In(t, suite.BadMember)
 	t.Parallel()
@@ -53,10 +55,14 @@ func TestLockedMemberDoesNotBlockTheOthers(t *testing.T) {
 		}
 	}
 	for _, s := range sound {
-		poll.Until(t, 2*waitLimit, s.name+" to defragment", func() bool {
+		poll.Until(t, 2*waitLimit, s.name+" to see no alarm", func() bool {
 			stays()
-			return s.process.Load().Said("database file defragmented")
+			return s.process.Load().Said("the database has room again")
 		})
+	}
+	defragmented := func(s *server) bool { return s.process.Load().Said("database file defragmented") }
+	if !slices.ContainsFunc(sound, defragmented) {
+		t.Error("no member has defragmented its database; want that to have made the room")
 	}
 	check(t, each(sound, (*server).ready))
 	stays()
