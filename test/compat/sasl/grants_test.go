@@ -2,6 +2,7 @@ package sasl
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hquorum/hquorum/internal/testkit/certstest"
+	"github.com/hquorum/hquorum/internal/testkit/poll"
 	"github.com/hquorum/hquorum/internal/testkit/suite"
 	"github.com/hquorum/hquorum/test/harness/peer"
 )
@@ -106,12 +108,15 @@ func TestDoctorWithGrants(t *testing.T) {
 
 	must(driver.Do(ctx, nil, "run", "Grants", "grant", "ops", "RA"))
 	peer.Prints(t, time.Minute, binary, append(direct("schema", ops), "t"), "ENABLED")
-	out, _ := exec.CommandContext(ctx, binary, direct("doctor", ops)...).Output() // it finds the broken table
-	if got := strings.Join(strings.Fields(string(out)), " "); !strings.Contains(got, "C6") ||
-		!strings.Contains(got, "do not read hooked: ") ||
-		strings.Contains(got, noProcedures) {
-		t.Errorf("with all rights, got\n%s\nwant C6, one table left alone, and the procedures checked", out)
-	}
+	// The doctor leaves all tables alone if the region server is too slow to show its configuration.
+	poll.UntilNil(t, time.Minute, "the doctor with all rights", func() error {
+		out, _ := exec.CommandContext(ctx, binary, direct("doctor", ops)...).Output() // it finds the broken table
+		if got := strings.Join(strings.Fields(string(out)), " "); !strings.Contains(got, "C6") ||
+			!strings.Contains(got, "do not read hooked: ") || strings.Contains(got, noProcedures) {
+			return fmt.Errorf("got\n%s\nwant C6, one table left alone, and the procedures checked", out)
+		}
+		return nil
+	})
 
 	for _, m := range members { // they remember denials
 		must(m.Terminate(time.Minute))
