@@ -62,9 +62,6 @@ func (w *watchedCluster) measure() footprint {
 	_, _ = w.client.Get(w.ctx, judgeTable, "0", "f:f") // the row does not exist
 	time.Sleep(footprintTime)
 	grown := w.footprint()
-	for name, value := range before.metrics {
-		grown.metrics[name] -= value
-	}
 	for n, log := range before.logs {
 		grown.logs[n] = grown.logs[n][len(log):]
 	}
@@ -73,6 +70,9 @@ func (w *watchedCluster) measure() footprint {
 	}
 	if got := grown.metrics["RegionServer,sub=IPC TotalCallTime_max"]; got < 2000 {
 		w.t.Errorf("got %.0f ms as the longest call; want the get of 3 s", got)
+	}
+	for name, value := range before.metrics {
+		grown.metrics[name] -= value
 	}
 	return grown
 }
